@@ -77,7 +77,7 @@ alerts:
     expr: 'max by (view, state) (spokedns_zones{state!="published", {{ $of }}}) > 0'
     for: 15m
     severity: warning
-    summary: 'View {{ "{{ $labels.view }}" }} does not publish into {{ "{{ $value }}" }} zones of DNSZones ({{ "{{ $labels.state }}" }}).'
+    summary: 'View {{ "{{ $labels.view }}" }} does not publish into {{ "{{ $value }}" }} of its zones ({{ "{{ $labels.state }}" }}).'
   - alert: SpokednsSiteAddressUnknown
     expr: 'min by (target, family) (spokedns_wan_ip_known{target!="", {{ $of }}}) == 0'
     for: 5m

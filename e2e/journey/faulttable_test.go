@@ -69,10 +69,10 @@ func (in *installation) goThrough(f fault, l layout) {
 	after := in.awaitHealth(alerts, "cart")
 	in.awaitEventOn("a", "ProblemEnded")
 	in.checkAlertsFollowTheFault(alerts, f, before, during, after)
-	if l == withStandby {
-		if events := in.eventsOn("b"); len(events) > 0 {
-			in.Errorf("the standby has an Event: %s", events[0].Message)
-		}
+	if l == withStandby && f.reason == "ObjectsUnreadable" { // its local view needs the objects, too
+		in.awaitEventOn("b", f.reason, f.cause)
+	} else if events := in.eventsOn("b"); len(events) > 0 {
+		in.Errorf("the standby has an Event: %s", events[0].Message)
 	}
 }
 

@@ -10,22 +10,42 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 )
 
-// Mismatches returns for users why the rules of a view do not publish a host for an object, up to the first rule that matches.
+// Mismatches returns for users why the rules of a view do not publish a host for an object, up to the first rule that matches. It omits the
+// rules for other kinds of objects, unless there are no others.
 func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons []string) {
 	req := &request{claim: c, targets: c.TargetsOf(host)}
+	var forOtherKinds []string
 	for _, r := range p.selections {
-		switch {
-		case r.View != view:
+		if r.View != view {
 			continue
-		case selects(r, req, host) && Action(r.Action) == Drop && len(r.Conditions) > 0:
-			return append(reasons, fmt.Sprintf("rule %d drops %s: it matches %s", r.Index+1, c.Ref, describeMatch(r)))
-		case selects(r, req, host):
-			return reasons
-		case Action(r.Action) != Drop:
-			reasons = append(reasons, fmt.Sprintf("rule %d does not match %s: %s", r.Index+1, c.Ref, mismatch(r, req, host)))
+		}
+		if selects(r, req, host) {
+			if Action(r.Action) == Drop && len(r.Conditions) > 0 {
+				reasons = append(reasons, fmt.Sprintf("rule %d drops %s: it matches %s", r.Index+1, c.Ref, describeMatch(r)))
+			}
+			break
+		}
+		field, why := mismatch(r, req, host)
+		switch reason := fmt.Sprintf("rule %d does not match %s: %s", r.Index+1, c.Ref, why); {
+		case Action(r.Action) == Drop:
+		case isOfOtherKinds(field, req):
+			forOtherKinds = append(forOtherKinds, reason)
+		default:
+			reasons = append(reasons, reason)
 		}
 	}
+	if reasons == nil {
+		return forOtherKinds
+	}
 	return reasons
+}
+
+// isOfOtherKinds reports whether a field that does not match a request is meant for other kinds of objects.
+func isOfOtherKinds(field string, req *request) bool {
+	isOfClasses := field == "ingressClasses" && req.claim.Kind != "ingress"
+	isOfGateways := strings.HasPrefix(field, "gateway") && (req.claim.Kind == "ingress" || req.claim.Kind == "service" || req.claim.Kind == "crd")
+	actual, _ := shownValues(req, field)
+	return field == "kinds" || (isOfClasses || isOfGateways) && len(actual) == 0
 }
 
 // describeMatch describes the fields of a rule.
@@ -42,8 +62,8 @@ func selects(r ruleedit.Rule, req *request, host string) bool {
 	return matches(req, host)
 }
 
-// mismatch describes the first field of a rule that does not match a request.
-func mismatch(r ruleedit.Rule, req *request, host string) string {
+// mismatch returns and describes the first field of a rule that does not match a request.
+func mismatch(r ruleedit.Rule, req *request, host string) (field, why string) {
 	for _, c := range r.Conditions {
 		isOfOtherField := func(other ruleedit.Condition) bool { return other.Field != c.Field }
 		onlyThisField := r
@@ -55,9 +75,9 @@ func mismatch(r ruleedit.Rule, req *request, host string) string {
 		if actual, isShown := shownValues(req, c.Field); isShown {
 			text += ", but the object has " + cmp.Or(strings.Join(actual, ", "), "none")
 		}
-		return text
+		return c.Field, text
 	}
-	return "no single Gateway of the route satisfies all fields"
+	return "", "no single Gateway of the route satisfies all fields"
 }
 
 // shownValues returns the object's values for a field. It omits values that may be confidential, or are evident from the names.

@@ -16,6 +16,7 @@ func TestMismatchesNameTheField(t *testing.T) {
 		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + "labels dns=public",
 		"{gateways: [infra/public]}":                                      prefix + "gateways infra/public, but the object has none",
 		"{targetCIDRs: [10.9.0.0/16]}":                                    prefix + "targetCIDRs 10.9.0.0/16, but the object has 10.0.0.1",
+		"{kinds: [crd]}, {labels: {dns: public}}, {gateways: [a/b]}":      strings.Replace(prefix, "1", "2", 1) + "labels dns=public",
 		"{namespaces: [shop, wiki]}":                                      "",
 	} {
 		p, err := policy.New(keeping(t, matches))

@@ -66,7 +66,7 @@ func (p *Policy) AdviceWithoutAddress(c *claim.Claim) string {
 	case c.ServiceType == "ClusterIP":
 		return "It is headless, and no ready pod matches its selector"
 	case c.ServiceType == "NodePort":
-		return "With externalTrafficPolicy: Local, a running pod must match its selector"
+		return "A node must be ready, and have an address. With externalTrafficPolicy: Local, a running pod must match its selector"
 	case c.Pending && (c.Kind == "ingress" || c.Kind == "service"):
 		return "Check its status, which the controller of its class or load balancer must set, or rewrite it by a rule with evenWithoutAddress"
 	case c.Pending:

@@ -14,8 +14,9 @@ type failoverResult struct {
 	at  time.Time
 }
 
-// problems returns what the last failover has left undone. external-dns has updated all its names after allUpdatedAt.
-func (f *failover) problems(allUpdatedAt time.Time) (all []problem.Problem) {
+// problems returns what the last failover has left undone. A synchronization that has begun after it makes the remaining changes, and
+// their failures are problems of their zones.
+func (f *failover) problems(synchronizedAt time.Time) (all []problem.Problem) {
 	last := f.last.Load()
 	if last == nil {
 		return nil
@@ -25,8 +26,7 @@ func (f *failover) problems(allUpdatedAt time.Time) (all []problem.Problem) {
 			"external-dns's next synchronization, because their owner or prefix does not match externalDNS in the configuration", last.Left)})
 	}
 	switch {
-	case allUpdatedAt.After(last.at):
-		f.last.CompareAndSwap(last, &failoverResult{Moved: Moved{Left: last.Left}, at: last.at}) // a later outage is another problem
+	case synchronizedAt.After(last.at):
 	case last.err != nil:
 		all = append(all, problem.Problem{Kind: problem.FailoverFailed, Failure: "error", Message: fmt.Sprintf("not all names could be "+
 			"changed to the site's new address at once; external-dns updates the rest at its next synchronization: %v", last.err)})

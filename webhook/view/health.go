@@ -110,12 +110,7 @@ func (p *Provider) ZoneHealth() (all []ZoneHealth) {
 
 // Zones returns the zones of all views, sorted, including zones that are unavailable now.
 func (p *Provider) Zones() []string {
-	var zones []string
-	for at := range p.zones.Zoning().Of {
-		zones = append(zones, at.Zone)
-	}
-	slices.Sort(zones)
-	return slices.Compact(zones)
+	return p.zones.Zoning().Names()
 }
 
 // lastCalls returns the last call of each kind, the latest first.

@@ -282,7 +282,8 @@ func (d *difference) explain(snapshot *zones.Snapshot) (reason, why string, orig
 func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why string) {
 	txt := snapshot.OwnerOfEndpoint(d.existing).Record
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
-		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
+		"If %[1]s is in its --managed-record-types, choose another name, or delete the %[2]s record if nobody needs it",
+		d.requestedType, d.existing.RecordType)
 	if txt == nil {
 		return mismatchWithoutOwner, why
 	}

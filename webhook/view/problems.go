@@ -24,13 +24,9 @@ func (p *Provider) Problems() []problem.Problem {
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		all = append(all, problem.Problem{Kind: problem.DomainFilterOutdated, Message: outdated})
 	}
-
-	var allUpdatedAt time.Time // external-dns has given all names their current addresses after this time
-	if !problem.IsStopped(all) {
-		allUpdatedAt = p.synchronization.CompleteListing(time.Now())
-	}
+	synchronizedAt := p.synchronization.CompleteListing(time.Now())
 	return problem.Sorted(slices.Concat(
-		all, p.deletions.Problems(), p.config.Metrics.throttling.problems(), p.repeats.problems(), p.failover.problems(allUpdatedAt),
+		all, p.deletions.Problems(), p.config.Metrics.throttling.problems(), p.repeats.problems(), p.failover.problems(synchronizedAt),
 		p.monitors.Problems(time.Now()), ownerIDProblems(p.zones.Identity()), p.heartbeatMemory.Problems(),
 		p.results.current().contestedProblems(), p.retainer.leftOverProblems(), zonelessProblems(p.zones),
 		silentOwnerProblems(p.zones.Last()), p.edits.problems(), p.mismatches.currentProblems(), p.decisionLog.problems(),

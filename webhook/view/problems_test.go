@@ -66,7 +66,9 @@ func (c *choosy) Apply(ctx context.Context, zone string, changes []backend.Chang
 }
 
 func TestOneFailingNameDoesNotCountAsAStoppedZone(t *testing.T) {
-	for kind, alone := range map[backend.Kind]string{backend.Rejected: "RequestsFail public", backend.Temporary: "ChangesFail public"} {
+	for kind, alone := range map[backend.Kind]string{
+		backend.Rejected: "RequestsFail public", backend.Temporary: "ChangesFail public", backend.Denied: "AccessDenied public",
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := startSpokes(t, "spoke-1")[0]
 			server := &choosy{s.zones["public"], map[string]backend.Kind{"bad.example.org": kind}}

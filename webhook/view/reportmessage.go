@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // message returns the text of a report: its hosts, their state, and the reasons for the first host.
@@ -20,7 +21,7 @@ func (r *reporter) message(of *report.Report) string {
 	case of.View != "":
 		state, reasons = r.describeInView(of)
 	case of.Reason == report.OutsideZones:
-		state, reasons = "not published", []string{"it is in none of the zones: correct the name, or add its zone"}
+		state, reasons = "not published", []string{"it is in none of the zones: " + report.ListHosts(r.zoning.Names())}
 	case of.Reason == report.Refused:
 		state, reasons = Refused.Text(), r.denialsOf(c, host)
 	case of.Reason == report.Defended:
@@ -47,10 +48,14 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 	switch {
 	case of.Reason == report.Published && n.State != Published: // the records were written before external-dns has synchronized
 		n.State, reasons = Published, []string{valuesOf(n.Records)}
-	case of.Reason == report.Dropped && n.State != Dropped: // the state is that of another object
-		n.State, reasons = Dropped, r.rules.Mismatches(v.Name, c, host)
+	case of.Reason == report.Dropped && r.rulesNow.Excludes(v.Name, c, host) == policy.ExcludedByRule:
+		// The state may be that of another object. The text must not depend on whether external-dns has synchronized.
+		if reasons = r.rules.Mismatches(v.Name, c, host); n.State == Dropped && (reasons == nil || r.isOverridden(v, host)) {
+			reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
+		}
+		n.State = Dropped
 	case n.State == Dropped:
-		reasons = append([]string{n.Decision, why}, r.rules.Mismatches(v.Name, c, host)...)
+		reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
 	case n.State == Published:
 		reasons = append([]string{valuesOf(n.Records), why}, n.Doubts...)
 	case of.Reason == report.WithoutAddress:
@@ -64,6 +69,22 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 		reasons = []string{why}
 	}
 	return n.State.Text() + " in view " + v.Name, reasons
+}
+
+// isOverridden reports whether an annotation has decided about a name, and no rule.
+func (r *reporter) isOverridden(v *zones.View, host string) bool {
+	d, isDecided := r.decisionForHost(v, host)
+	return isDecided && d.rule == policy.Override
+}
+
+// records implements report.Survey.Records.
+func (r *reporter) records(view, host string) string {
+	v := r.views.ByName[view]
+	if v == nil {
+		return ""
+	}
+	zone, _ := r.zoning.ZoneOf(v, host)
+	return valuesOf(r.name(v, zone, host).Records)
 }
 
 // denialsOf returns why an object may not use a host.

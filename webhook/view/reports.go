@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -30,7 +31,9 @@ func (p *Provider) Survey(since time.Time) report.Survey {
 			r.defenses[d.holder] = append(r.defenses[d.holder], d)
 		}
 	}
-	return report.Survey{Reports: r.all, Message: r.message, Objects: k.facts, ListedAt: r.listedAt, IsDecided: k.hasSynchronized()}
+	return report.Survey{
+		Reports: r.all, Message: r.message, Records: r.records, Objects: k.facts, ListedAt: r.listedAt, IsDecided: k.hasSynchronized(),
+	}
 }
 
 // reporter sorts the names of each object by what its users should know. Only one goroutine may use it.
@@ -89,6 +92,9 @@ func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 			r.addHost(c, host)
 		}
 	}
+	if c.Kind == "ingress" && len(c.Hosts) == 0 && len(r.reports) == 0 && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+		r.add(c, finding.NoHost, subjectOfCause(finding.Finding{}), finding.NoHostReason)
+	}
 	for _, d := range r.defenses[c.Ref] {
 		r.add(c, d.host, report.Subject{Reason: report.Defended, Level: report.Remark}, "")
 	}
@@ -117,22 +123,29 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 		zone, _ := r.zoning.ZoneOf(v, host)
 		return zone != ""
 	})
-	switch isFiltered := r.rules.ExcludingFilters(c, host) != nil; {
-	case !isInZone && !isFiltered && r.noticed.outside[host]:
-		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark}, "")
-	case !isInZone && (host != finding.NoHost || isFiltered): // it is probably meant for another installation
-	case isFiltered && !r.isLeaving(c, host), host == finding.NoHost:
+	isFiltered := r.rules.ExcludingFilters(c, host) != nil
+	switch {
+	case host == finding.NoHost && !isFiltered, isInZone && (isFiltered || slices.Contains(c.Unserved, host)) && !r.isLeaving(c, host):
 		cause := r.examiner.Why(c, host, finding.Unreported)
-		r.add(c, host, subjectOfCause(cause), cause.Reason)
-	default:
-		for _, v := range r.views.All {
-			if zone, _ := r.zoning.ZoneOf(v, host); zone != "" {
-				subject, why := r.subjectOf(c, v.In(zone), host)
-				if subject.Reason != report.Refused || !r.isDenied(c, v, host) { // a denial applies to all views
-					subject.View = v.Name
-				}
-				r.add(c, host, subject, why)
+		r.add(c, host, subjectOfCause(cause), cmp.Or(cause.Reason, finding.NoHostReason))
+	case isInZone:
+		r.addInViews(c, host)
+	case isFiltered: // it is meant for another installation
+	case r.noticed.outside[host]:
+		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark}, "")
+	case c.Awaits(host) || c.LacksAddress(host): // external-dns does not report it yet
+		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark, Patience: report.Long}, "")
+	}
+}
+
+func (r *reporter) addInViews(c *claim.Claim, host string) {
+	for _, v := range r.views.All {
+		if zone, _ := r.zoning.ZoneOf(v, host); zone != "" {
+			subject, why := r.subjectOf(c, v.In(zone), host)
+			if !r.isDenied(c, v, host) { // a denial applies to all views
+				subject.View = v.Name
 			}
+			r.add(c, host, subject, why)
 		}
 	}
 }
@@ -153,13 +166,10 @@ func warningOf(reason report.Reason, patience report.Patience) report.Subject {
 
 // subjectOfCause returns the subject for a host that external-dns does not request for an object.
 func subjectOfCause(cause finding.Finding) report.Subject {
-	switch {
-	case cause.Kind.IsExclusion():
-		return report.Subject{Reason: report.NotRequested, Level: report.Intended}
-	case cause.IsCause():
+	if cause.IsCause() && !cause.Kind.IsExclusion() {
 		return warningOf(report.NotRequested, report.Long)
 	}
-	return report.Subject{}
+	return report.Subject{Reason: report.NotRequested, Level: report.Intended}
 }
 
 // subjectOf returns the subject for a host of an object in a view, or the zero value if there is nothing to report.
@@ -196,7 +206,7 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string) (_ 
 		return warningOf(report.Held, report.Long), why
 	case r.isUnavailable(at):
 		return warningOf(report.Pending, report.Brief), why
-	case state == Unasked, state == Foreign, !c.Names(host) && slices.Contains(c.Unserved, host):
+	case state == Unasked, state == Foreign:
 		return r.subjectOfUnrequested(c, v, host), why
 	case state == Published && r.result.contested[hostKey{v.Name, host}] != "":
 		return warningOf(report.Contested, report.Brief), why

@@ -36,7 +36,7 @@ func TestReportsNameTheViewAndTheAddressOrTheMismatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, start := startSpokes(t, "spoke-1")[0], time.Now()
 		s.request("shop public www 10.0.0.1", "vault nginx admin 10.0.0.2")
-		const dropped = "vault NameDropped admin.example.org: excluded by a rule in view public: drop by rule 2; " +
+		const dropped = "vault NameDropped admin.example.org: excluded by a rule in view public: " +
 			"rule 1 does not match ingress/vault/admin: it requires ingressClasses public, but the object has nginx"
 		s.expectReports(start,
 			"shop NamePublished www.example.org: published in view internal: A 10.0.0.1",
@@ -91,7 +91,7 @@ func TestAnObjectWithManyNamesGetsOneReportForEachView(t *testing.T) {
 		runSpokes(time.Minute, s)
 		const hosts = "n00.example.org, n01.example.org, n02.example.org, n03.example.org, n04.example.org and 95 more names: "
 		s.expectReports(start,
-			"shop NameDropped "+hosts+"excluded by a rule in view public: for n00.example.org, drop by rule 2",
+			"shop NameDropped "+hosts+"excluded by a rule in view public: for n00.example.org, rule 1 does not match",
 			"shop NameOutsideZones www.example.net: not published: it is in none of the zones",
 			"shop NamePublished "+hosts+"published in view internal: for n00.example.org, A 10.0.0.1")
 	})
@@ -112,5 +112,22 @@ func TestTheAdviceForAnApexWithoutAnOwnerNamesThePrefix(t *testing.T) {
 		runSpokes(time.Minute, s)
 		s.expectReports(time.Now(), "shop NameDropped", "shop NameLeftAlone example.org: not owned by external-dns in view internal: "+
 			"the record has no ownership record. To let external-dns manage it, set external-dns's --txt-prefix")
+	})
+}
+
+func TestObjectsThatExternalDNSDoesNotReportGetReports(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		ingress := func(namespace string, hosts ...string) object {
+			ref := claim.Ref{Kind: "ingress", Namespace: namespace, Name: "www"}
+			return object{claim: &claim.Claim{Ref: ref, Hosts: hosts, IngressClass: "public", Pending: true}}
+		}
+		s.setObjects([]object{ingress("a"), ingress("b", "www.exmaple.org"), ingress("c", "www.example.org")})
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now(),
+			"a NameNotRequested not requested by external-dns: external-dns finds no host name",
+			"b NameOutsideZones www.exmaple.org: not published: it is in none of the zones: example.org",
+			"c NameWithoutAddress www.example.org: not requested by external-dns in view internal: the object has no address. Check its status",
+			"c NameWithoutAddress www.example.org: not requested by external-dns in view public: the object has no address. Check its status")
 	})
 }

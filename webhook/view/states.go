@@ -69,7 +69,8 @@ func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool)
 	case isDeletionPending:
 		return stateOf(verdict), k.explainVerdict(verdict)
 	case changed:
-		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
+		return Waiting, "external-dns has not synchronized since an object that requests the name has changed. " +
+			"If this stays, check whether it runs"
 	case k.wasReread != nil && k.wasReread(host):
 		return Waiting, "external-dns has not synchronized since its records were changed by somebody else"
 	}

@@ -29,7 +29,8 @@ func (s *Server) updatePodEvents(ctx context.Context) {
 	if s.cluster == nil {
 		return
 	}
-	for _, event := range s.podEvents.Due(s.Problems(), time.Now()) {
+	scope := s.scope()
+	for _, event := range s.podEvents.Due(scope.problems(s.allProblems()), scope.hasProblemsOf, time.Now()) {
 		s.createPodEvent(ctx, event)
 	}
 }
@@ -81,9 +82,10 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			continue
 		}
 		if objects == nil {
-			objects = events.NewObjects(s.log, s.createObjectEvent)
+			objects = events.NewObjects(s.log, s.createObjectEvent, s.openEvents.Load())
 		}
 		last, progress = inputs, objects.Update(ctx, p.Survey)
+		s.openEvents.Store(new(progress.Open))
 	}
 }
 

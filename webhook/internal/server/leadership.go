@@ -294,6 +294,7 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 		before.Silences = append(before.Silences, former.Silences()...)
 	}
 	s.restore(p, s.backends, before)
+	s.openEvents.Store(&before.Events)
 
 	views := new(view.Switch)
 	views.Replace(p)

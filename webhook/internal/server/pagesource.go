@@ -116,7 +116,7 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 	switch why := s.Examiner(nil).Why(c, first, finding.Unreported); {
 	case len(c.Hosts) > 0 && why.Kind != finding.Mistake:
 		return c.Hosts, nil
-	case len(c.Unserved) > 0:
+	case len(c.Unserved) > 0 && (first != finding.NoHost || why.Reason != ""):
 		// Every new route begins like this, so the error is temporary, unlike page.NotFound.
 		reason := cmp.Or(why.Reason, "no Gateway accepts it: check its Accepted condition")
 		return nil, fmt.Errorf("%s requests names, but %s", object, reason)

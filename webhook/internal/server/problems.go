@@ -11,7 +11,10 @@ import (
 )
 
 // Problems returns everything that is wrong with this replica now, the most urgent first.
-func (s *Server) Problems() []problem.Problem {
+func (s *Server) Problems() []problem.Problem { return s.scope().problems(s.allProblems()) }
+
+// allProblems also returns those that a standby leaves to the leader.
+func (s *Server) allProblems() []problem.Problem {
 	all := slices.Concat(s.objectProblems(), s.activity.problems(time.Now()))
 	if p := s.Current().Provider(); p != nil {
 		isExplained := len(all) > 0
@@ -31,7 +34,7 @@ func (s *Server) Problems() []problem.Problem {
 			all = append(all, problemsOf(problem.ConfigurationRefused, "the webhook still uses its previous configuration: "+err.Error())...)
 		}
 	}
-	return problem.Sorted(s.scope().problems(all))
+	return problem.Sorted(all)
 }
 
 // problemsOf returns a problem of all views for each message that is not empty.

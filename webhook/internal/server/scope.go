@@ -35,6 +35,11 @@ func (s *Server) scope() scope {
 
 func (s scope) has(view string) bool { return !s.isStandby || slices.Contains(s.localViews, view) }
 
+// hasProblemsOf reports whether problems returns those that stop a view, or all views if that is "".
+func (s scope) hasProblemsOf(view string) bool {
+	return s.has(view) || view == "" && len(s.localViews) > 0
+}
+
 // problems returns those within the scope.
 func (s scope) problems(all []problem.Problem) (own []problem.Problem) {
 	if !s.isStandby {
@@ -44,8 +49,9 @@ func (s scope) problems(all []problem.Problem) (own []problem.Problem) {
 		if p.Kind == problem.ExternalDNSSilent { // its own alert only watches the leader
 			p.Kind = problem.SynchronizationFails
 		}
-		isOfReplica := p.View == "" && p.Kind != problem.EditSelectsNothing && (len(s.localViews) > 0 || !p.Kind.StopsChanges())
-		if isOfReplica || s.has(p.View) {
+		isOfSettings := p.View == "" && !p.Kind.StopsChanges()
+		isOfLeader := p.View == "" && p.Kind == problem.EditSelectsNothing // a user may have confirmed the edit there
+		if !isOfLeader && (isOfSettings || s.hasProblemsOf(p.View)) {
 			own = append(own, p)
 		}
 	}

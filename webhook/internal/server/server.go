@@ -47,6 +47,7 @@ type Server struct {
 	watcher             *watch.Watcher // nil without a cluster
 	readResources       sync.Map       // has the resources as keys that the watcher has been allowed to read
 	activity            activity
+	openEvents          atomic.Pointer[events.Open] // nil while they are unknown
 	podEvents           events.Pod
 	certificates        *certificates
 	clusterID           *clusterid.Reader

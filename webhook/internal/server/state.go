@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
 	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -30,6 +31,7 @@ type savedState struct {
 	Created   view.Created                 `json:"created,omitempty"`
 	Holders   policy.Holders               `json:"holders,omitempty"`
 	Silences  []view.Silence               `json:"silentClusters,omitempty"`
+	Events    events.Open                  `json:"openEvents,omitempty"`
 }
 
 const (
@@ -89,6 +91,7 @@ func (s *Server) resume(before savedState) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.restored = before
+	s.openEvents.Store(&before.Events)
 	s.restore(s.Current().Provider(), s.backends, before)
 }
 
@@ -190,6 +193,9 @@ func (s *Server) saveState(ctx context.Context) {
 		Holders: p.Holders(), Silences: p.Silences(),
 	}
 	s.mu.Unlock()
+	if open := s.openEvents.Load(); open != nil {
+		current.Events = *open
+	}
 	s.writeStateIfDue(ctx, current)
 }
 

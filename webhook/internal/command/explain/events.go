@@ -48,16 +48,17 @@ func (e *explanation) explainFromEvents(ctx context.Context, object claim.Ref, t
 func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) string {
 	slices.SortStableFunc(events, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
 	var b strings.Builder
-	if len(events) > 0 {
-		fmt.Fprintf(&b, "%s: the first line about each view is its current state\n", object)
-	} else {
+	if len(events) == 0 {
 		fmt.Fprintf(&b, "%s: the webhook has reported no change and no problem in the last hour\n", object)
 		fmt.Fprintf(&b, "  If a name does not resolve, check that the object exists: %s\n", page.Kubectl(object))
 	}
+	head := object.String() + ": "
 	for i := range events {
-		fmt.Fprintf(&b, "  %s ago: %s\n", now.Sub(events[i].LastTimestamp.Time).Round(time.Second), page.Plain(events[i].Message))
+		fmt.Fprintf(&b, "%s%s ago: %s\n", head, now.Sub(events[i].LastTimestamp.Time).Round(time.Second), page.Plain(events[i].Message))
+		head = "  "
 	}
-	b.WriteString("\nYou may not ask the webhook, so this is only from the object's Events.\n" +
-		"Your platform team gets the details from the same command.\n")
+	b.WriteString("\nYou may not ask the webhook, so this is only from the object's Events. The latest about a view is its state.\n" +
+		"They do not show whether the object exists, or what the name servers answer.\n" +
+		"Your platform team gets that from the same command.\n")
 	return b.String()
 }

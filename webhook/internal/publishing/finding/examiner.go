@@ -64,6 +64,9 @@ func NewExaminer(in Installation, rules *policy.Policy, flags Flags, objects cla
 // NoHost is the host with which Why examines an object that requests none.
 const NoHost = ""
 
+// NoHostReason describes such an object if no Finding does.
+const NoHostReason = "external-dns finds no host name in its spec, its annotations or its listeners"
+
 // Why returns why a host is not published for an object. It does not apply the rules of the views.
 func (e *Examiner) Why(c *claim.Claim, host string, evidence Evidence) Finding {
 	f, role := Finding{}, notPublished

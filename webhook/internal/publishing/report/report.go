@@ -75,6 +75,8 @@ type Survey struct {
 	Reports iter.Seq[[]Report]
 	// Message returns the complete text of a report, which takes too long for all reports.
 	Message func(*Report) string
+	// Records returns the records of a host in a view as text.
+	Records func(view, host string) string
 	// Objects are the objects that the reports are about.
 	Objects claim.Facts
 	// ListedAt is when the zones were read. The next survey reports the changes since then.

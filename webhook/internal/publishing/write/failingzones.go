@@ -131,7 +131,8 @@ func (z *failingZone) classify(at zones.ViewZone, failure *Failure) problem.Prob
 		return problem.Problem{Kind: problem.ChangesRefused, View: failure.ViewName(), Zone: at.Zone}
 	}
 	kind := problem.RequestsFail
-	mayConcernZone := failure.Kind == backend.Temporary || reported.Key == backend.Key{} || len(reported.Rest) > 0
+	isOfRecord := failure.Kind == backend.Rejected || failure.Kind == backend.Conflict
+	mayConcernZone := !isOfRecord || reported.Key == backend.Key{} || len(reported.Rest) > 0
 	if mayConcernZone && !z.isolated[failure.Entry.Unit] {
 		kind = problem.ChangesFail
 	}

@@ -15,9 +15,9 @@ func (zone ViewZone) Problem(kind problem.Kind, message string) problem.Problem 
 	return problem.Problem{Kind: kind, View: zone.View.Name, Zone: zone.Zone, Message: message}
 }
 
-// FailedRequest returns the problem for a failed operation. If the DNS service denies access, that replaces kind.
+// FailedRequest returns the problem for a failed operation. If kind stops changes, and the service denies access, it is AccessDenied.
 func (zone ViewZone) FailedRequest(kind problem.Kind, operation string, failure backend.Kind, message string) problem.Problem {
-	if failure == backend.Denied {
+	if failure == backend.Denied && kind.StopsChanges() {
 		kind = problem.AccessDenied
 	}
 	p := zone.Problem(kind, message)
@@ -68,9 +68,9 @@ func (z *Lister) readProblems(zone ViewZone, m Membership, paused string) (all [
 	}
 	message := cmp.Or(paused, fmt.Sprintf("view %s, zone %s cannot be read since %s, so its records stay as they are: %v",
 		zone.View.Name, zone.Zone, Stamp(unread.since), unread.why))
-	p := zone.FailedRequest(problem.ZoneUnreadable, problem.List, backend.KindOf(unread.why), message)
+	kind := problem.ZoneUnreadable
 	if m.hasObject() && m.Found.State == zonesource.Unready { // its servers are not expected to have it yet
-		p.Kind = problem.RequestsFail
+		kind = problem.RequestsFail
 	}
-	return append(all, p)
+	return append(all, zone.FailedRequest(kind, problem.List, backend.KindOf(unread.why), message))
 }

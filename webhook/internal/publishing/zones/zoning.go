@@ -190,6 +190,15 @@ func (z *Zoning) withWaiting(views []*View, why map[ViewZone]string) *Zoning {
 	return next
 }
 
+// Names returns the zones of all views, sorted, including those that are not updated.
+func (z *Zoning) Names() (names []string) {
+	for at := range z.Of {
+		names = append(names, at.Zone)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 func (z *Zoning) has(viewZone ViewZone) bool {
 	_, ok := z.Of[viewZone]
 	return ok

@@ -89,6 +89,11 @@ func (s *State) checkStandby() []Result {
 		Status: Failed, Check: "leader", Message: "no leader responds (alert SpokednsNotSynced): " + s.Health.Standby,
 		Fix: "check that the pods are ready, may update their Lease, and reach each other's metrics port",
 	}}
+	for _, p := range s.Health.Problems {
+		if p.Kind == problem.ObjectsUnreadable {
+			all = append(all, Result{Status: Failed, Check: "webhook", Message: p.Message, Fix: "see " + runbook("SpokednsViewStopped")})
+		}
+	}
 	if s.LastRequest.IsZero() {
 		all = append(all, s.checkSynchronization())
 	}

@@ -38,18 +38,19 @@ type Objects struct {
 	isFailing   bool                 // the last attempt has failed
 }
 
-// NewObjects returns an Objects that has created no Event.
-func NewObjects(log *slog.Logger, create func(context.Context, claim.Ref, Event) error) *Objects {
+// NewObjects returns an Objects that continues with the open Events of the last leader. open is nil if they are unknown.
+func NewObjects(log *slog.Logger, create func(context.Context, claim.Ref, Event) error, open *Open) *Objects {
 	return &Objects{
 		create: create, log: log, limit: rate.NewLimiter(eventsPerSecond, eventBurst),
-		schedule: newSchedule(), forbiddenAt: map[string]time.Time{},
+		schedule: newSchedule(open, time.Now()), forbiddenAt: map[string]time.Time{},
 	}
 }
 
-// Progress says when Objects.Update must be called again.
+// Progress says when Objects.Update must be called again, and what must be stored.
 type Progress struct {
-	Pause     time.Duration // the earliest time
+	Pause     time.Duration // until the next call, at least
 	IsWaiting bool          // some Events are not created yet, so that a call is needed even if nothing changes
+	Open      Open
 }
 
 // Update makes a survey of the changes since a time, and creates as many of the due Events as the rate limit allows.
@@ -61,26 +62,28 @@ func (o *Objects) Update(ctx context.Context, surveySince func(time.Time) report
 	progress := Progress{Pause: min(max(surveyCostFactor*time.Since(start), minPause), maxPause), IsWaiting: isWaiting}
 
 	for i := range due {
-		if o.limit.Tokens() < 1 || !o.tell(ctx, &due[i], survey.Message) {
+		if o.limit.Tokens() < 1 || !o.tell(ctx, &due[i], &survey) {
 			progress.IsWaiting = true
 			break
 		}
 	}
+	progress.Open = o.schedule.last.open()
 	return progress
 }
 
 // tell creates the Event of a report, unless it exists or is not allowed. It returns false if the attempt should be repeated.
-func (o *Objects) tell(ctx context.Context, r *dueReport, messageOf func(*report.Report) string) (isDone bool) {
+func (o *Objects) tell(ctx context.Context, r *dueReport, survey *report.Survey) (isDone bool) {
 	now := time.Now()
 	if now.Sub(o.forbiddenAt[r.Object.Namespace]) < forbiddenRetry {
 		o.schedule.noteTold(r, "", now)
+		delete(o.schedule.last, keyOf(r.Object.Ref, r.View))
 		return true
 	}
-	message := messageOf(&r.Report)
+	message := survey.Message(&r.Report)
 	event, isNew := o.schedule.eventFor(r, message, now)
 	if isNew {
 		err := o.send(ctx, r.Object.Ref, event)
-		if isOutdated := errors.Is(err, ErrExists) && !r.entry.isFromStart; isOutdated { // the state has ended since, and begun again
+		if isOutdated := errors.Is(err, ErrExists) && !r.entry.mayBeTold; isOutdated { // the state has ended since, and begun again
 			event.ID = ""
 			err = o.send(ctx, r.Object.Ref, event)
 		}
@@ -89,6 +92,7 @@ func (o *Objects) tell(ctx context.Context, r *dueReport, messageOf func(*report
 		}
 	}
 	o.schedule.noteTold(r, message, now)
+	o.schedule.noteLast(r, survey, now)
 	return true
 }
 

@@ -21,10 +21,13 @@ type cluster struct {
 	t       *testing.T
 	index   *claim.Index
 	reports map[claim.Ref][]report.Report
+	records map[string]string // by host
 	objects *events.Objects
+	open    *events.Open // as in the Lease
 	log     strings.Builder
 
 	isUndecided bool
+	lacksLease  bool
 	refuse      func(claim.Ref) error
 	requests    int
 	ids         map[string]bool
@@ -35,6 +38,7 @@ func inCluster(t *testing.T, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, index: claim.NewIndex(), reports: map[claim.Ref][]report.Report{}, ids: map[string]bool{}}
+		c.records = map[string]string{}
 		c.restart()
 		c.run(time.Minute)
 		test(c)
@@ -53,7 +57,7 @@ func (c *cluster) restart() {
 		c.ids[ref.String()+e.ID] = true
 		c.created = append(c.created, fmt.Sprint(ref.Name, " ", e.Type, " ", e.Reason, " ", e.Message))
 		return nil
-	})
+	}, c.open)
 }
 
 // put creates or changes an Ingress, which is given as namespace/name.
@@ -79,12 +83,16 @@ func (c *cluster) set(object string, reason report.Reason, level report.Level, w
 		subject.Patience = report.Long
 	}
 	c.reports[ref] = []report.Report{{Subject: subject, Hosts: []string{ref.Name + ".example.org"}, Why: why}}
+	if reason == report.Published {
+		c.records[ref.Name+".example.org"] = why
+	}
 }
 
 func (c *cluster) survey(time.Time) report.Survey {
 	objects := c.index.Snapshot()
 	return report.Survey{
 		Objects: objects, IsDecided: !c.isUndecided, Message: func(r *report.Report) string { return r.Why },
+		Records: func(_, host string) string { return c.records[host] },
 		Reports: func(yield func([]report.Report) bool) {
 			for ref, reports := range c.reports {
 				reports[0].Object = objects.ByRef(ref)
@@ -99,7 +107,11 @@ func (c *cluster) survey(time.Time) report.Survey {
 
 func (c *cluster) run(duration time.Duration) {
 	for end := time.Now().Add(duration); time.Now().Before(end); {
-		time.Sleep(c.objects.Update(c.t.Context(), c.survey).Pause)
+		progress := c.objects.Update(c.t.Context(), c.survey)
+		if !c.lacksLease {
+			c.open = &progress.Open
+		}
+		time.Sleep(progress.Pause)
 	}
 }
 
@@ -152,8 +164,11 @@ func TestAnExclusionIsOnlyReportedAfterAChange(t *testing.T) {
 }
 
 func TestRestartsAndReloadsCreateNoEvents(t *testing.T) {
-	for _, age := range []time.Duration{time.Minute, 2 * time.Hour} {
+	for _, age := range []time.Duration{time.Minute, 2 * time.Minute, 2 * time.Hour} {
 		inCluster(t, func(c *cluster) {
+			if c.lacksLease = age == time.Minute; c.lacksLease {
+				c.open = nil
+			}
 			set := func() {
 				c.set("shop/www", report.Published, report.Unchanged, "")
 				c.set("shop/admin", report.Dropped, report.Intended, "class")
@@ -229,5 +244,64 @@ func TestNodesGetNoEvents(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.set("n1", report.Held, report.Warning, "")
 		c.expect(time.Minute)
+	})
+}
+
+func TestTheLastEventIsTrueAfterARestart(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for range 2 {
+			c.restart()
+			c.set("shop/www", report.Held, report.Warning, "paused")
+			c.expect(time.Minute, "www Warning NameHeld paused")
+			c.restart()
+			c.set("shop/www", report.Published, report.Unchanged, "A 10.0.0.1")
+			c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
+		}
+	})
+}
+
+func TestAnAddressThatAnotherClusterHasChangedIsReported(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.set("shop/www", report.Published, report.Changed, "A 10.0.0.1")
+		c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
+		c.set("shop/www", report.Published, report.Unchanged, "A 10.0.0.2")
+		c.expect(time.Minute, "www Normal NamePublished A 10.0.0.2")
+	})
+}
+
+func TestEachWarningOfALongOutageEnds(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for _, s := range []report.Subject{{Reason: report.Held, Level: report.Warning}, {Reason: report.Published}} {
+			for i := range 1200 {
+				c.set(fmt.Sprint("shop/", i), s.Reason, s.Level, "")
+			}
+			c.created = nil
+			if c.run(12 * time.Minute); len(c.created) != 1200 {
+				c.t.Fatalf("got %d Events %s, want one for each object", len(c.created), s.Reason)
+			}
+		}
+	})
+}
+
+func TestAnObjectThatIsCreatedAgainGetsItsOwnEvent(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for range 2 {
+			c.set("shop/www", report.Pending, report.Warning, "not synchronized")
+			c.expect(4 * time.Second)
+			c.set("shop/www", report.Published, report.Unchanged, "A 10.0.0.1")
+			c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
+			c.index.Delete(claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"})
+		}
+	})
+}
+
+func TestAWarningEndsEvenIfAShortWaitFollowsIt(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.set("shop/www", report.Doubtful, report.Warning, "ttl")
+		c.expect(10*time.Minute, "www Warning NameDoubtful ttl")
+		c.set("shop/www", report.Pending, report.Warning, "not synchronized")
+		c.expect(4 * time.Second)
+		c.set("shop/www", report.Published, report.Unchanged, "A 10.0.0.1")
+		c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
 	})
 }

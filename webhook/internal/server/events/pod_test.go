@@ -30,19 +30,31 @@ func TestThePodGetsAnEventWhenAProblemBeginsChangesLastsAndEnds(t *testing.T) {
 		{20 * time.Second, outage, []string{"Warning ZoneUnreadable the server is down"}},
 		{40 * time.Minute, outage, nil},
 		{10 * time.Minute, outage, []string{"Warning ZoneUnreadable the server is down"}},
-		{time.Second, nil, []string{"Normal ProblemEnded the problem that has stopped changes in view public has ended"}},
+		{time.Second, []problem.Problem{{Kind: problem.ChangesFail, View: "public", Message: "not repeated yet"}}, nil},
+		{time.Second, nil, nil},
+		{20 * time.Second, nil, []string{"Normal ProblemEnded the problem that has stopped changes in view public has ended"}},
 		{time.Second, invalid("ttl"), []string{"Warning ConfigurationRefused ttl"}},
 		{time.Second, invalid("ttl"), nil},
-		{time.Second, invalid("zones"), []string{"Warning ConfigurationRefused zones"}},
+		{time.Minute, invalid("zones"), []string{"Warning ConfigurationRefused zones"}},
 		{time.Second, nil, nil},
 	} {
 		now = now.Add(step.after)
 		var got []string
-		for _, e := range pod.Due(step.problems, now) {
+		for _, e := range pod.Due(step.problems, func(string) bool { return true }, now) {
 			got = append(got, e.Type+" "+e.Reason+" "+e.Message)
 		}
 		if !slices.Equal(got, step.want) {
 			t.Errorf("step %d: got %q, want %q", i, got, step.want)
 		}
+	}
+}
+
+func TestAFormerLeaderDoesNotReportTheEndOfAProblem(t *testing.T) {
+	var pod events.Pod
+	outage, now := []problem.Problem{{Kind: problem.ZoneUnreadable, View: "public", Message: "down"}}, time.Now()
+	pod.Due(outage, func(string) bool { return true }, now)
+	told := pod.Due(outage, func(string) bool { return true }, now.Add(time.Minute))
+	if got := pod.Due(nil, func(string) bool { return false }, now.Add(time.Hour)); len(told) != 1 || got != nil {
+		t.Errorf("got %v as the leader, and %v on standby", told, got)
 	}
 }

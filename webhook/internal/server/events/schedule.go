@@ -16,17 +16,21 @@ import (
 const (
 	briefPatience = 4 * time.Second
 	longPatience  = 70 * time.Second // longer than the default interval of external-dns
-	// One survey adds at most maxNews reports that are only made once, and each waits at most newsLifetime for its turn.
+	// One survey adds at most maxNews reports about changes, and each waits at most newsLifetime for its turn.
 	maxNews      = 500
 	newsLifetime = 5 * time.Minute
 )
 
 // schedule decides which reports get an Event, and in which order. A report of the level Remark or Warning gets one for as long as it
-// lasts. The others are news, and get one if the object or its records have changed, or if a warning has ended.
+// lasts. The others get one if the object or its records have changed, or if the last Event is outdated.
 type schedule struct {
 	seed    maphash.Seed
 	entries map[claim.Ref][]*entry // of the reports that await an Event, or have got one
 	objects claim.Facts            // of the last decided survey; nil before the first
+	last    lastEvents
+	// knowsPast is true if last has all open Events of earlier processes.
+	knowsPast bool
+	startedAt time.Time
 
 	newsLeft int // in the current survey
 }
@@ -34,11 +38,12 @@ type schedule struct {
 // entry is what is remembered of a report.
 type entry struct {
 	report.Subject
-	object      *claim.Claim
-	content     uint64    // a hash of the hosts and the reason
-	since       time.Time // when the report was first made, or the object has last changed before its Event
-	isChanged   bool      // no Event has been considered for this object and content yet
-	isFromStart bool      // the report is as old as the process, so that an earlier one may have created its Event
+	object    *claim.Claim
+	content   uint64    // a hash of the hosts and the reason
+	since     time.Time // when the report was first made, or its object has last changed
+	changedAt time.Time // when the object or the content has last changed
+	isChanged bool      // no Event has been considered for this object and content yet
+	mayBeTold bool      // an earlier process may have created its Event, and no later one
 
 	told       uint64 // a hash of the gist of the last Event, or 0
 	toldAt     time.Time
@@ -51,14 +56,25 @@ type dueReport struct {
 	entry *entry
 }
 
-func newSchedule() *schedule { return &schedule{seed: maphash.MakeSeed()} }
+// newSchedule returns a schedule that continues with the open Events of an earlier process. open is nil if they are unknown.
+func newSchedule(open *Open, now time.Time) *schedule {
+	s := &schedule{seed: maphash.MakeSeed(), last: lastEvents{}, startedAt: now}
+	if open != nil {
+		s.last, s.knowsPast = lastEventsOf(*open, now), len(*open) < maxOpen*keyBytes
+	}
+	return s
+}
 
 func isLasting(s report.Subject) bool { return s.Level >= report.Remark }
+
+// isState reports whether a report says what has become of the object's own names.
+func isState(s report.Subject) bool { return s.Reason != report.Defended }
 
 // update returns the reports whose Events are due, the most important first. isWaiting reports whether others become due soon.
 func (s *schedule) update(survey *report.Survey, now time.Time) (due []dueReport, isWaiting bool) {
 	next := map[claim.Ref][]*entry{}
 	s.newsLeft = maxNews
+	s.last.expire(now)
 	for reports := range survey.Reports {
 		for i := range reports {
 			r := &reports[i]
@@ -66,7 +82,7 @@ func (s *schedule) update(survey *report.Survey, now time.Time) (due []dueReport
 			if r.Object.Namespace == "" || isPremature { // a node has no namespace for its Events
 				continue
 			}
-			e := s.entryOf(r, reports, now)
+			e := s.entryOf(r, reports, survey, now)
 			if e == nil {
 				continue
 			}
@@ -105,22 +121,34 @@ func (s *schedule) keepEntriesIn(next map[claim.Ref][]*entry) {
 }
 
 // entryOf returns the updated entry of a report, or nil if it needs none. all are the reports of its object.
-func (s *schedule) entryOf(r *report.Report, all []report.Report, now time.Time) *entry {
-	e := s.find(r, all)
+func (s *schedule) entryOf(r *report.Report, all []report.Report, survey *report.Survey, now time.Time) *entry {
+	e, isFirstSurvey := s.find(r, all), s.objects == nil
+	last := s.last.of(r.Object.Ref, r.View)
+	news := entry{Subject: r.Subject, object: r.Object, since: now, isChanged: true}
 	switch {
 	case isLasting(r.Subject):
 		if e == nil {
-			e = &entry{Subject: r.Subject, isFromStart: s.objects == nil}
+			e = &entry{Subject: r.Subject, mayBeTold: isFirstSurvey && (last.isOpen || !s.knowsPast || !isState(r.Subject))}
 		}
 		e.follow(r, maphash.Comparable(s.seed, [3]any{r.Hosts[0], len(r.Hosts), gistOf(r.Why)}), now)
 		return e
-	case s.isNews(r, all, now) && s.newsLeft > 0:
+	case r.Level == report.Changed && last.reports(r, survey):
+		return nil
+	case r.Level != report.Changed && last.isOutdatedBy(r, all, survey):
+		if e != nil && e.isChanged { // it keeps its place
+			return e
+		}
+		return new(news)
+	case e == nil && s.lacksFirstEvent(r, all, last, now):
+		news.since = r.Object.Created
+		return new(news)
+	case s.hasChanged(r, now) && s.newsLeft > 0:
 		s.newsLeft--
-		news := &entry{Subject: r.Subject, object: r.Object, since: now, isChanged: true, isFromStart: s.objects == nil}
-		if e != nil && r.Level == report.Intended && !s.endsWarning(r, all) {
+		news.mayBeTold = isFirstSurvey
+		if e != nil && r.Level == report.Intended {
 			news.told = e.told // the change of the object may not concern its names
 		}
-		return news
+		return new(news)
 	case e != nil && now.Sub(e.since) < newsLifetime:
 		return e
 	}
@@ -132,7 +160,9 @@ func (e *entry) follow(r *report.Report, content uint64, now time.Time) {
 	if e.object != r.Object {
 		e.since = now
 	}
-	e.isChanged = e.isChanged || e.object != r.Object || e.content != content
+	if e.object != r.Object || e.content != content {
+		e.isChanged, e.changedAt = true, now
+	}
 	e.object, e.content = r.Object, content
 }
 
@@ -150,29 +180,41 @@ func (s *schedule) find(r *report.Report, all []report.Report) *entry {
 	return nil
 }
 
-// isNews reports whether users should hear of a report that does not last. all are the reports of its object.
-func (s *schedule) isNews(r *report.Report, all []report.Report, now time.Time) bool {
+// hasChanged reports whether a report that does not last is the result of a change.
+func (s *schedule) hasChanged(r *report.Report, now time.Time) bool {
 	switch {
-	case r.Level == report.Changed, s.endsWarning(r, all):
-		return true
-	case r.Level == report.Unchanged:
-		return false
+	case r.Level != report.Intended:
+		return r.Level == report.Changed
 	case s.objects == nil: // the object may have been created while no webhook ran
 		return periodOf(r.Object, now) == 0
 	}
 	return s.objects.ByRef(r.Object.Ref) != r.Object
 }
 
-// endsWarning reports whether the last Event about a report's view is outdated, and no other report replaces it.
-func (s *schedule) endsWarning(r *report.Report, all []report.Report) bool {
-	isAboutView := func(other report.Subject) bool {
-		return (other.View == r.View || other.View == "") && other.Reason != report.Defended
-	}
-	wasTold := func(e *entry) bool { return isAboutView(e.Subject) && isLasting(e.Subject) && e.told != 0 }
-	replaces := func(other report.Report) bool {
-		return isAboutView(other.Subject) && (isLasting(other.Subject) || other.Level == report.Changed)
-	}
-	return slices.ContainsFunc(s.entries[r.Object.Ref], wasTold) && !slices.ContainsFunc(all, replaces)
+// lacksFirstEvent reports whether a new object has no Event about a view, because its names already had their records.
+func (s *schedule) lacksFirstEvent(r *report.Report, all []report.Report, last lastEvent, now time.Time) bool {
+	created := r.Object.Created
+	isNew := created.After(s.startedAt) && now.Sub(created) < longPatience
+	return r.Level == report.Unchanged && isNew && !last.created.Equal(created) && !isReplaced(r, all)
+}
+
+// reports returns whether the last Event has the current records of a report's only host.
+func (last lastEvent) reports(r *report.Report, survey *report.Survey) bool {
+	return last.created.Equal(r.Object.Created) && slices.Equal(r.Hosts, []string{last.host}) && survey.Records(r.View, last.host) == last.records
+}
+
+// isOutdatedBy reports whether a report contradicts the last Event about its view, and no other report replaces that Event.
+func (last lastEvent) isOutdatedBy(r *report.Report, all []report.Report, survey *report.Survey) bool {
+	hasOtherRecords := last.host != "" && survey.Records(r.View, last.host) != last.records
+	return (last.isOpen || hasOtherRecords) && !isReplaced(r, all)
+}
+
+// isReplaced reports whether one of all reports of an object causes an Event about the view of r.
+func isReplaced(r *report.Report, all []report.Report) bool {
+	return slices.ContainsFunc(all, func(other report.Report) bool {
+		isAboutView := other.View == r.View || other.View == "" || r.View == ""
+		return isAboutView && isState(other.Subject) && (isLasting(other.Subject) || other.Level == report.Changed)
+	})
 }
 
 // periodOf counts the repeatIntervals since an object was created. So all replicas and processes repeat its Events at the same times.
@@ -187,7 +229,8 @@ func (e *entry) isDue(now time.Time) bool {
 	case !isLasting(e.Subject):
 		return e.isChanged
 	case e.told != 0:
-		return e.toldPeriod != periodOf(e.object, now) || e.isChanged && (now.Sub(e.toldAt) >= minInterval || e.since.After(e.toldAt))
+		hasNewReason := e.isChanged && now.Sub(e.changedAt) >= briefPatience
+		return e.toldPeriod != periodOf(e.object, now) || hasNewReason && (now.Sub(e.toldAt) >= minInterval || e.since.After(e.toldAt))
 	case e.Patience == report.Long:
 		return now.Sub(e.since) >= longPatience
 	}
@@ -210,5 +253,17 @@ func (s *schedule) eventFor(r *dueReport, message string, now time.Time) (_ Even
 // noteTold stores that a report needs no further Event for now.
 func (s *schedule) noteTold(r *dueReport, message string, now time.Time) {
 	e := r.entry
-	e.told, e.toldAt, e.toldPeriod, e.isChanged = maphash.String(s.seed, gistOf(message)), now, periodOf(r.Object, now), false
+	e.told, e.toldAt, e.toldPeriod = maphash.String(s.seed, gistOf(message)), now, periodOf(r.Object, now)
+	e.isChanged, e.mayBeTold = false, false
+}
+
+// noteLast stores that the last Event about the view of a report has been created.
+func (s *schedule) noteLast(r *dueReport, survey *report.Survey, now time.Time) {
+	last := lastEvent{at: now, created: r.Object.Created, isOpen: isLasting(r.Subject)}
+	if r.Reason == report.Published {
+		last.host, last.records = r.Hosts[0], survey.Records(r.View, r.Hosts[0])
+	}
+	if isState(r.Subject) {
+		s.last.set(r.Object.Ref, r.View, last)
+	}
 }
