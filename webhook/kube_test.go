@@ -59,7 +59,8 @@ func TestRefusedConfigurationIsAnEvent(t *testing.T) {
 	r := start(t, "--config="+path, "--kubeconfig="+kubeconfig)
 	replace(t, path, "views: []\n")
 	eventually(t, "an Event is written", func() bool { return len(got) > 0 })
-	want := event{Type: "Warning", Reason: "ConfigurationRefused", Message: path + ":1:1: views: must contain at least one view"}
+	message := "the webhook still uses its previous configuration: " + path + ":1:1: views: must contain at least one view"
+	want := event{Type: "Warning", Reason: "ConfigurationRefused", Message: message}
 	want.InvolvedObject.Kind = "Pod"
 	want.InvolvedObject.Namespace = "dns"
 	want.InvolvedObject.Name = "external-dns-0"

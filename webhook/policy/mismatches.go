@@ -43,7 +43,7 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 // isOfOtherKinds reports whether a field that does not match a request is meant for other kinds of objects.
 func isOfOtherKinds(field string, req *request) bool {
 	isOfClasses := field == "ingressClasses" && req.claim.Kind != "ingress"
-	isOfGateways := strings.HasPrefix(field, "gateway") && (req.claim.Kind == "ingress" || req.claim.Kind == "service" || req.claim.Kind == "crd")
+	isOfGateways := strings.HasPrefix(field, "gateway") && slices.Contains([]string{"ingress", "service", "crd"}, req.claim.Kind)
 	actual, _ := shownValues(req, field)
 	return field == "kinds" || (isOfClasses || isOfGateways) && len(actual) == 0
 }

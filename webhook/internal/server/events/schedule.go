@@ -200,7 +200,8 @@ func (s *schedule) lacksFirstEvent(r *report.Report, all []report.Report, last l
 
 // reports returns whether the last Event has the current records of a report's only host.
 func (last lastEvent) reports(r *report.Report, survey *report.Survey) bool {
-	return last.created.Equal(r.Object.Created) && slices.Equal(r.Hosts, []string{last.host}) && survey.Records(r.View, last.host) == last.records
+	isAboutHost := last.created.Equal(r.Object.Created) && slices.Equal(r.Hosts, []string{last.host})
+	return isAboutHost && survey.Records(r.View, last.host) == last.records
 }
 
 // isOutdatedBy reports whether a report contradicts the last Event about its view, and no other report replaces that Event.
