@@ -156,7 +156,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		snapshot: snapshot, notices: notices, decisions: call.special,
 		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,
 	}, a.views, a.registry)
-	a.noticedHosts.Store(noticedHostsOf(notices, claims))
+	a.noticedHosts.Store(noticedHostsOf(notices, call.special, a.results.current().unpublished, claims))
 	if a.notifyUsers != nil {
 		a.notifyUsers(ctx, notices)
 	}

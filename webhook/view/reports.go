@@ -48,30 +48,6 @@ type reporter struct {
 	reports []report.Report // of the current object
 }
 
-// noticedHosts are the hosts that need a report, although only the request of external-dns shows that.
-type noticedHosts struct {
-	outside  map[string]bool        // they are in no zone. Other such hosts may be meant for another installation
-	unlisted map[claim.Ref][]string // their objects do not have them, because a template of external-dns has added them
-}
-
-func noticedHostsOf(notices []Notice, objects claim.Facts) *noticedHosts {
-	hosts := &noticedHosts{outside: map[string]bool{}, unlisted: map[claim.Ref][]string{}}
-	for i := range notices {
-		n := &notices[i]
-		if n.State == Unasked {
-			hosts.outside[n.Host] = true
-		}
-		if objects == nil || slices.Contains(hosts.unlisted[n.Object], n.Host) {
-			continue
-		}
-		isWatched, _ := objects.Watched(n.Object.Kind)
-		if c := objects.ByRef(n.Object); isWatched && (c == nil || !c.Requests(n.Host)) {
-			hosts.unlisted[n.Object] = append(hosts.unlisted[n.Object], n.Host)
-		}
-	}
-	return hosts
-}
-
 func (r *reporter) all(yield func([]report.Report) bool) {
 	for c := range claim.All(r.facts) {
 		if !yield(r.reportsOf(c)) {

@@ -131,3 +131,13 @@ func TestObjectsThatExternalDNSDoesNotReportGetReports(t *testing.T) {
 			"c NameWithoutAddress www.example.org: not requested by external-dns in view public: the object has no address. Check its status")
 	})
 }
+
+func TestANameFromATemplateOfExternalDNSGetsAReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		c := &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "shop", Name: "db"}, Targets: []string{"10.0.0.1"}}
+		s.setObjects([]object{{claim: c, endpoints: eps{a("db.example.org", "10.0.0.1").WithLabel("resource", c.Ref.String())}}})
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now(), "shop NameDropped db.example.org: excluded by a rule in view public: rule 1 does not match")
+	})
+}

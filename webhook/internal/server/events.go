@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
@@ -84,7 +85,10 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 		if objects == nil {
 			objects = events.NewObjects(s.log, s.createObjectEvent, s.openEvents.Load())
 		}
-		last, progress = inputs, objects.Update(ctx, p.Survey)
+		last = inputs
+		if err := backend.Caught(func() { progress = objects.Update(ctx, p.Survey) }); err != nil { // DNS must not depend on Events
+			s.log.ErrorContext(ctx, "internal error", "error", err)
+		}
 		s.openEvents.Store(new(progress.Open))
 	}
 }

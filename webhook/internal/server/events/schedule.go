@@ -157,13 +157,20 @@ func (s *schedule) entryOf(r *report.Report, all []report.Report, survey *report
 
 // follow updates the entry of a lasting report.
 func (e *entry) follow(r *report.Report, content uint64, now time.Time) {
-	if e.object != r.Object {
+	hasNewObject := e.object == nil || !isSameVersion(e.object, r.Object)
+	if hasNewObject {
 		e.since = now
 	}
-	if e.object != r.Object || e.content != content {
+	if hasNewObject || e.content != content {
 		e.isChanged, e.changedAt = true, now
 	}
 	e.object, e.content = r.Object, content
+}
+
+// isSameVersion reports whether an object is unchanged. An object of which only the name is known has a new Claim in each survey.
+func isSameVersion(a, b *claim.Claim) bool {
+	isOnlyName := func(c *claim.Claim) bool { return c == nil || c.Created.IsZero() && len(c.Hosts) == 0 }
+	return a == b || isOnlyName(a) && isOnlyName(b)
 }
 
 // find returns the entry of a report, or nil. The records of a Changed report count as Unchanged in the next survey.
@@ -188,7 +195,7 @@ func (s *schedule) hasChanged(r *report.Report, now time.Time) bool {
 	case s.objects == nil: // the object may have been created while no webhook ran
 		return periodOf(r.Object, now) == 0
 	}
-	return s.objects.ByRef(r.Object.Ref) != r.Object
+	return !isSameVersion(s.objects.ByRef(r.Object.Ref), r.Object)
 }
 
 // lacksFirstEvent reports whether a new object has no Event about a view, because its names already had their records.
