@@ -52,3 +52,21 @@ func TestAlertForAnUnknownSiteAddress(t *testing.T) {
 	alerttest.Served(t, "webhook", "spokedns_wan_ip_(known|confirmed)", s.webhook.Status)
 	unknown.Silent()
 }
+
+// The server of one view stops, while the other view works.
+func TestAlertForOneStoppedView(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t)
+	own := s.ownEtcd(stack.EtcdConfig{})
+	s.start(setup{views: []view{
+		{name: "public", backend: s.bind(), rules: hubRules}, {name: "internal", backend: own.backend, rules: "- action: keep"},
+	}}, stack.ExternalDNSConfig{})
+	stopped := alerttest.Watch(t, "webhook", "SpokednsViewStopped", s.webhook.Status)
+	s.apply(shopIngress())
+	s.settle()
+	stopped.Silent()
+	own.stop()
+	stopped.Fires()
+	own.restart()
+	stopped.Silent()
+}
