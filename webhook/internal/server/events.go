@@ -78,7 +78,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			continue
 		}
 		inputs := surveyInputs{p, p.LastLabelled(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
-		isUnchanged := objects != nil && inputs == last && !inputs.isStopped && !progress.IsWaiting
+		isUnchanged := objects != nil && inputs == last && !inputs.isStopped && !progress.IsDue(time.Now())
 		if isUnchanged || s.watcher.Synced() != nil {
 			continue
 		}

@@ -48,10 +48,13 @@ func NewObjects(log *slog.Logger, create func(context.Context, claim.Ref, Event)
 
 // Progress says when Objects.Update must be called again, and what must be stored.
 type Progress struct {
-	Pause     time.Duration // until the next call, at least
-	IsWaiting bool          // some Events are not created yet, so that a call is needed even if nothing changes
-	Open      Open
+	Pause time.Duration // until the next call, at least
+	DueAt time.Time     // from when a call is needed even if nothing changes; zero if no Event is outstanding
+	Open  Open
 }
+
+// IsDue reports whether a call is needed although nothing has changed.
+func (p Progress) IsDue(now time.Time) bool { return !p.DueAt.IsZero() && !now.Before(p.DueAt) }
 
 // Update makes a survey of the changes since a time, and creates as many of the due Events as the rate limit allows.
 func (o *Objects) Update(ctx context.Context, surveySince func(time.Time) report.Survey) Progress {
@@ -59,13 +62,20 @@ func (o *Objects) Update(ctx context.Context, surveySince func(time.Time) report
 	survey := surveySince(o.listedAt)
 	o.listedAt = survey.ListedAt
 	due, isWaiting := o.schedule.update(&survey, start)
-	progress := Progress{Pause: min(max(surveyCostFactor*time.Since(start), minPause), maxPause), IsWaiting: isWaiting}
+	progress := Progress{Pause: min(max(surveyCostFactor*time.Since(start), minPause), maxPause)}
 
 	for i := range due {
-		if o.limit.Tokens() < 1 || !o.tell(ctx, &due[i], &survey) {
-			progress.IsWaiting = true
+		if o.limit.Tokens() < 1 {
+			progress.DueAt = time.Now().Add(maxPause) // a survey costs more than the few Events that an earlier one could create
 			break
 		}
+		if !o.tell(ctx, &due[i], &survey) {
+			isWaiting = true
+			break
+		}
+	}
+	if isWaiting {
+		progress.DueAt = start
 	}
 	progress.Open = o.schedule.last.open()
 	return progress

@@ -305,3 +305,22 @@ func TestAWarningEndsEvenIfAShortWaitFollowsIt(t *testing.T) {
 		c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
 	})
 }
+
+func TestEventsBeyondTheRateLimitNeedFewSurveys(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for i := range 400 {
+			c.set(fmt.Sprint("shop/web-", i), report.Published, report.Changed, "203.0.113.7")
+		}
+		surveys := 1
+		for progress := c.objects.Update(c.t.Context(), c.survey); !progress.DueAt.IsZero(); {
+			time.Sleep(progress.Pause)
+			if progress.IsDue(time.Now()) {
+				progress = c.objects.Update(c.t.Context(), c.survey)
+				surveys++
+			}
+		}
+		if len(c.created) != 400 || surveys > 12 {
+			c.t.Errorf("%d surveys created %d Events, want 400 from at most 12", surveys, len(c.created))
+		}
+	})
+}
