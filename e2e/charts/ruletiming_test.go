@@ -177,8 +177,9 @@ func TestRejectedCorefileIsReportedUntilTheNextOneIsLoaded(t *testing.T) {
 		{hash("good"), "_x80 1x39 stale _x39 1x39"},
 	}}
 	const phase = 20 * time.Minute
-	for i := range time.Duration(5) {
-		from, to := i*phase, (i+1)*phase-scrapeInterval
+	for i := range 5 {
+		from := time.Duration(i) * phase
+		to := from + phase - scrapeInterval
 		if isBad := i%2 == 1; isBad {
 			test.Checks = append(test.Checks, firesBetween(name, to-scrapeInterval, to))
 		} else {

@@ -55,7 +55,10 @@ func faults() []fault {
 		{"missing zone", withBIND(bindSettings{refused: "zone"}), denied, "AccessDenied", "does not have zone", "NamePending", zoneIsUnreadable},
 		{"throttling", (*installation).throttleGandi, stopped, "ChangesFail", "429", "NameFailed", listingWorks},
 		{"lost permission", (*installation).revokePermission, stopped, "ObjectsUnreadable", "forbidden", "", listingWorks},
-		{"stopped external-dns", (*installation).stopExternalDNS, "SpokednsNotSynced", "ExternalDNSSilent", "external-dns has", "NamePending", nothingIsListed},
+		{
+			"stopped external-dns", (*installation).stopExternalDNS,
+			"SpokednsNotSynced", "ExternalDNSSilent", "external-dns has", "NamePending", nothingIsListed,
+		},
 	}
 }
 

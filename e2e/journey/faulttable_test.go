@@ -1,6 +1,7 @@
 package journey_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,7 +93,7 @@ func (in *installation) awaitHealth(alerts *alerttest.Replay, host string) *aler
 	in.eventually(func() error {
 		alerts.Scrape(in.ctx, phase)
 		if page := in.page(); strings.Contains(page, "Not working") || strings.Contains(page, `class="note`) {
-			return errors.New("the page shows a problem: " + page[strings.Index(page, "<main>"):])
+			return errors.New("the page shows a problem: " + contentOf(page))
 		}
 		silence := alerttest.Expectation{To: time.Hour, Severity: anySeverity}
 		return alerts.Check(in.ctx, []alerttest.Step{{Phase: phase, Lasts: time.Hour}}, silence)
@@ -119,7 +120,7 @@ func (in *installation) awaitReports(alerts *alerttest.Replay, before *alerttest
 	in.eventually(func() error {
 		alerts.Scrape(in.ctx, phase)
 		if page := in.page(); !strings.Contains(page, "Not working") || f.listing != nothingIsListed && strings.Count(page, f.cause) != 1 {
-			return fmt.Errorf("the page must name %q once: %s", f.cause, page[strings.Index(page, "<main>"):])
+			return fmt.Errorf("the page must name %q once: %s", f.cause, contentOf(page))
 		}
 		steps := []alerttest.Step{{Phase: before, Lasts: time.Hour}, {Phase: phase, Lasts: time.Hour}}
 		return alerts.Check(in.ctx, steps,
@@ -232,4 +233,10 @@ func TestARestartCreatesNoEvents(t *testing.T) {
 	if events := s.eventsOn("shop"); len(events) != 2 {
 		t.Errorf("got %d Events, want only the two from before the restart: %v", len(events), events)
 	}
+}
+
+// contentOf returns a page without its style sheet and navigation.
+func contentOf(page string) string {
+	_, content, _ := strings.Cut(page, "<main>")
+	return cmp.Or(content, page)
 }
