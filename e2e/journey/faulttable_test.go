@@ -185,14 +185,17 @@ func (s *site) page() string {
 	return html.UnescapeString(page)
 }
 
-// eventsOn returns the Events of the object or pod with a name.
+// eventsOn returns the Events of the object or pod with a name, without those of other tests' webhooks that read all namespaces.
 func (s *site) eventsOn(name string) []corev1.Event {
 	s.Helper()
 	client, err := kubernetes.NewForConfig(s.shared.api.Config)
 	s.must(err)
 	events, err := client.CoreV1().Events(s.ns).List(s.ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=" + name})
 	s.must(err)
-	return events.Items
+	return slices.DeleteFunc(events.Items, func(e corev1.Event) bool {
+		_, zones, isOutside := strings.Cut(e.Message, "none of the zones: ")
+		return isOutside && !strings.Contains(zones, s.zone)
+	})
 }
 
 // awaitEventOn waits until the object or pod with a name has an Event whose message contains all texts.

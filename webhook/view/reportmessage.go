@@ -21,7 +21,8 @@ func (r *reporter) message(of *report.Report) string {
 	case of.View != "":
 		state, reasons = r.describeInView(of)
 	case of.Reason == report.OutsideZones:
-		state, reasons = "not published", []string{"it is in none of the zones: " + report.ListHosts(r.zoning.Names())}
+		state = "not published by this installation" // another one may have its zone
+		reasons = []string{"it is in none of the zones: " + report.ListHosts(r.zoning.Names())}
 	case of.Reason == report.Refused:
 		state, reasons = Refused.Text(), r.denialsOf(c, host)
 	case of.Reason == report.Defended:

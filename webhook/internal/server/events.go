@@ -78,6 +78,9 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			continue
 		}
 		inputs := surveyInputs{p, p.LastLabelled(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
+		if p.Settled() { // further synchronizations have the same result, so surveys are only needed to repeat Events
+			inputs.externalDNSAt = inputs.externalDNSAt.Truncate(time.Minute)
+		}
 		isUnchanged := objects != nil && inputs == last && !inputs.isStopped && !progress.IsDue(time.Now())
 		if isUnchanged || s.watcher.Synced() != nil {
 			continue

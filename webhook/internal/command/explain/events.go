@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
 	"github.com/spokedns/spokedns/webhook/page"
 )
 
@@ -40,13 +42,35 @@ func (e *explanation) explainFromEvents(ctx context.Context, object claim.Ref, t
 	if err != nil {
 		return fmt.Errorf("you may neither ask the webhook, nor read the Events of %s: %w", object, err)
 	}
-	_, err = io.WriteString(to, describeEvents(object, events, time.Now()))
+	_, err = io.WriteString(to, describeEvents(object, sortedEvents(events), time.Now()))
 	return err
 }
 
-// describeEvents returns the text for the Events of an object, the latest first.
+// sortedEvents returns the latest Event first. An installation without the zone of a host comes after the one that reports its state.
+func sortedEvents(events []corev1.Event) []corev1.Event {
+	hostsOf := func(e *corev1.Event) string {
+		hosts, _, _ := strings.Cut(e.Message, ": ")
+		return hosts
+	}
+	hasState := map[string]bool{}
+	for i := range events {
+		if events[i].Reason != string(report.OutsideZones) {
+			hasState[hostsOf(&events[i])] = true
+		}
+	}
+	rankOf := func(e *corev1.Event) int {
+		if e.Reason == string(report.OutsideZones) && hasState[hostsOf(e)] {
+			return 1
+		}
+		return 0
+	}
+	return slices.SortedStableFunc(slices.Values(events), func(a, b corev1.Event) int {
+		return cmp.Or(cmp.Compare(rankOf(&a), rankOf(&b)), b.LastTimestamp.Compare(a.LastTimestamp.Time))
+	})
+}
+
+// describeEvents returns the text for the sorted Events of an object.
 func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) string {
-	slices.SortStableFunc(events, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
 	var b strings.Builder
 	if len(events) == 0 {
 		fmt.Fprintf(&b, "%s: the webhook has reported no change and no problem in the last hour\n", object)
