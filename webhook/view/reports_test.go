@@ -141,3 +141,38 @@ func TestANameFromATemplateOfExternalDNSGetsAReport(t *testing.T) {
 		s.expectReports(time.Now(), "shop NameDropped db.example.org: excluded by a rule in view public: rule 1 does not match")
 	})
 }
+
+func TestAMistakeInAnAnnotationGetsAWarning(t *testing.T) {
+	tests := []struct {
+		class, annotation, value string
+		want                     []string
+	}{
+		{"public", "webhook-view", "pubilc", []string{
+			"shop NameHeld www.example.org: held in view internal: ", "shop NameHeld www.example.org: held in view public: ",
+		}},
+		{"public", "webhook-ttl", "soon", []string{
+			"shop NameDoubtful www.example.org: published in view internal: ", "shop NameDoubtful www.example.org: published in view public: ",
+		}},
+		{"nginx", "webhook-view", "public", []string{
+			"shop NameDoubtful www.example.org: excluded by a rule in view internal: ",
+			"shop NameDropped www.example.org: excluded by a rule in view public: ",
+		}},
+	}
+	for _, tt := range tests {
+		synctest.Test(t, func(t *testing.T) {
+			s := startSpokes(t, "spoke-1")[0]
+			c := &claim.Claim{
+				Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}, IngressClass: tt.class, Hosts: []string{"www.example.org"},
+				Targets: []string{"10.0.0.1"}, Annotations: map[string]string{"external-dns.kubernetes.io/" + tt.annotation: tt.value},
+			}
+			s.setObjects([]object{{claim: c, endpoints: eps{a(c.Hosts[0], c.Targets[0]).WithLabel("resource", c.Ref.String())}}})
+			runSpokes(time.Minute, s)
+			s.expectReports(time.Now(), tt.want...)
+			for reports := range s.rig.Survey(time.Now()).Reports {
+				if !slices.ContainsFunc(reports, func(r report.Report) bool { return r.Level == report.Warning }) {
+					t.Errorf("%s: %s causes no warning", tt.annotation, tt.value)
+				}
+			}
+		})
+	}
+}
