@@ -46,6 +46,14 @@ func returningHistories() map[string]*fleetHistory {
 				{In: red, Put: droppedFromInternalView(), Wait: 12 * time.Second},
 			},
 		},
+		"a lost cluster reaches the DNS server again before it has read that its object is gone": {
+			Spokes: []spokeSettings{withWWW(blue, shareAsFirst), withWWW(green, shareAsSecond)},
+			Steps: []fleetStep{
+				{In: blue, Disconnect: []int{internalServer, publicServer}},
+				{In: blue, Delete: www},
+				{In: blue, LoseAPI: true, Wait: 70 * time.Second},
+			},
+		},
 		"a cluster has stopped sharing, and deleted its object": {Spokes: blueAndGreen, Steps: []fleetStep{
 			{In: green, Share: shareDisabled, Wait: time.Minute},
 			{In: blue, Delete: www, Wait: 10 * time.Second},

@@ -174,15 +174,13 @@ func (s *SharedNames) dueUpdates(ctx context.Context, snapshot *zones.Snapshot, 
 		monitor := s.Monitors.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = content.View.UsesCache()
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now()) // our own heartbeat has expired, or had a moment ago
-		policies := s.Policies.SharePolicies(content.View)
-		awaitsFirstAdjust := policies == nil
-		if wasJustSilent && awaitsFirstAdjust && s.Objects.AwaitsObjects() && !content.Shared.IsInUse() {
+		if wasJustSilent && s.Objects.AwaitsObjects() && !content.Shared.IsInUse() {
 			// This cluster is back from an outage, and does not know its objects yet. A heartbeat would make the other clusters use its
 			// stored records again, although their objects may be gone.
 			continue
 		}
 		monitor.IsUnwanted = s.Objects.UnwantedIn(ctx, &content, snapshot, wasJustSilent)
-		changes := monitor.Due(content.Shared, policies, time.Now())
+		changes := monitor.Due(content.Shared, s.Policies.SharePolicies(content.View), time.Now())
 		s.Monitors.Record(ctx, s.Log, content.View.Name, content.Zone, monitor)
 		if len(changes) > 0 {
 			updates = append(updates, &sharedUpdate{
