@@ -53,7 +53,7 @@ const (
 // Outcome collects the failures of a set of changes. Other packages may only read it while no changes are being made.
 type Outcome struct {
 	Origin  Origin
-	logging sync.Mutex // held while a batch is logged
+	logging queue // logs the batches
 
 	mu       sync.Mutex
 	Failures []*Failure

@@ -34,21 +34,18 @@ func (w *Writer) Report(entries []*Entry, out *Outcome, reasonFor func(*Entry) s
 	for x, failed := range out.entries {
 		w.Metrics.changed(x.View, x.Zone, x.Op(), failed.result, 1)
 	}
-	out.logging.Lock()
-	defer out.logging.Unlock()
+	out.logging.wait()
 	return out.err(len(entries))
 }
 
 // logMade logs the successful changes of a batch. The log is the audit trail, so it omits none. It is written in the background, so that
-// the next batch does not wait for it.
+// no batch waits for it.
 func (w *Writer) logMade(ctx context.Context, batch []*Entry, out *Outcome) {
 	if !w.Log.Enabled(ctx, slog.LevelInfo) {
 		return
 	}
 	now, made := time.Now(), out.madeOf(batch)
-	out.logging.Lock()
-	go func() {
-		defer out.logging.Unlock()
+	out.logging.add(func() {
 		var attributes []slog.Attr
 		for _, x := range made {
 			attributes = x.AppendLogAttributes(attributes[:0])
@@ -56,7 +53,7 @@ func (w *Writer) logMade(ctx context.Context, batch []*Entry, out *Outcome) {
 			line.AddAttrs(attributes...)
 			_ = w.Log.Handler().Handle(ctx, line)
 		}
-	}()
+	})
 }
 
 // noteMade adds the successful changes to the history and the metrics.

@@ -166,6 +166,31 @@ func TestTheSuccessfulChangesOfABatchAreLoggedBeforeTheApplyEnds(t *testing.T) {
 	})
 }
 
+// blockedLog is a log that accepts no line until it is closed, like a pipe that nobody reads.
+type blockedLog chan struct{}
+
+func (l blockedLog) Write(line []byte) (int, error) {
+	<-l
+	return len(line), nil
+}
+
+func TestNoBatchWaitsForTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const batch = 20_000
+		log, w, out := make(blockedLog), newWriter(t), &write.Outcome{}
+		w.Log = program.Logger(log, "text", slog.LevelInfo)
+		entries := manyChanges(w, 2*batch+1, "", "192.0.2.1")
+		w.Write(t.Context(), w.Jobs(entries, out), w.Zones.Last(), out) // synctest fails the test if this call blocks
+		if last := entries[len(entries)-1]; !exists(t, w, *last.New) {
+			t.Errorf("%s does not exist", last.Key)
+		}
+		close(log)
+		if err := w.Report(entries, out, func(*write.Entry) string { return "a rule" }); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // manyChanges returns changes of n names from one address to another. "" means no record.
 func manyChanges(w *write.Writer, n int, from, to string) (entries []*write.Entry) {
 	for i := range n {
