@@ -23,7 +23,7 @@ func (w *watch) nextCanaryTime(now time.Time) time.Time {
 			providers[s.Identity().Operator] = true
 		}
 	}
-	return now.Add(jitter(w.plan.pace(len(providers))))
+	return now.Add(w.jitter(w.plan.pace(len(providers))))
 }
 
 // fit reports whether a source can be used as a canary: it responds, and agreed with the last verified round.

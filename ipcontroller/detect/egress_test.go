@@ -1,7 +1,6 @@
 package detect_test
 
 import (
-	"math/rand/v2"
 	"net/netip"
 	"testing"
 	"time"
@@ -17,7 +16,7 @@ func TestAddressIsStableWithTwoConnections(t *testing.T) {
 		f.respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if hasBothConnections && rand.N(2) == 0 {
+			if hasBothConnections && f.random.IntN(2) == 0 {
 				return addr(siteIPv4), nil
 			}
 			return addr(otherIPv4), nil

@@ -2,15 +2,18 @@ package detect_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
@@ -38,6 +41,7 @@ type fake struct {
 	id      detect.Identity
 	respond func() (netip.Addr, error) // replaces the right address, if set
 	rtt     time.Duration
+	random  *rand.Rand // each source has its own, because the order of their lookups is not repeatable
 }
 
 func (f *fake) Identity() detect.Identity { return f.id }
@@ -56,13 +60,13 @@ func (f *fake) recordQuery() lookupOutcome {
 	defer f.mu.Unlock()
 	f.queries = append(f.queries, query{at: time.Now(), provider: f.id.Operator, lost: f.offline})
 
-	failsByChance := rand.Float64() < f.failing
+	failsByChance := f.random.Float64() < f.failing
 	isNthQuery := f.everyNth > 0 && len(f.queries)%f.everyNth == 0
 	outcome := lookupOutcome{addr: f.addr, respond: f.respond, fails: failsByChance || isNthQuery}
 	if f.offline {
 		outcome.timesOut = true
 	} else if outcome.fails && !f.refusing {
-		outcome.timesOut = rand.N(2) == 0
+		outcome.timesOut = f.random.IntN(2) == 0
 	}
 	return outcome
 }
@@ -181,16 +185,24 @@ func newInternet(providers int) (*internet, []*fake) {
 			via = detect.ViaDNS
 		}
 		name := fmt.Sprintf("op%d", i)
-		all = append(all, &fake{internet: w, id: detect.Identity{Name: name, Operator: name, Via: via}, rtt: 40 * time.Millisecond})
+		all = append(all, w.source(detect.Identity{Name: name, Operator: name, Via: via}, 40*time.Millisecond))
 	}
 	return w, all
 }
 
 // router returns a router whose lookups call respond.
 func (w *internet) router(respond func() (netip.Addr, error)) *fake {
-	id := detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}
-	return &fake{internet: w, id: id, respond: respond, rtt: time.Millisecond}
+	router := w.source(detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}, time.Millisecond)
+	router.respond = respond
+	return router
 }
+
+func (w *internet) source(id detect.Identity, rtt time.Duration) *fake {
+	return &fake{internet: w, id: id, rtt: rtt, random: rand.New(rand.NewChaCha8(sha256.Sum256([]byte(seed() + id.Name))))}
+}
+
+// seed selects the random failures and delays. It is that of the property tests, which a failed `make test` prints.
+func seed() string { return os.Getenv("RAPID_SEED") }
 
 func plan(fakes []*fake) detect.Plan {
 	p := detect.Plan{Family: detect.IPv4}
@@ -219,7 +231,7 @@ func always(a string) func() (netip.Addr, error) {
 func run(t *testing.T, w *internet, p detect.Plan, from detect.Start, script func(d *detect.Detector)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
+		ctx, cancel := context.WithCancel(sleep.WithSeed(t.Context(), seed()))
 		d := detect.New(p, nil)
 		done := make(chan struct{})
 		go func() {

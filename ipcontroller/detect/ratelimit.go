@@ -2,7 +2,6 @@ package detect
 
 import (
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -44,12 +43,12 @@ func (b *breaker) note(err error, now time.Time) {
 }
 
 // jitter changes d randomly by up to 5 %, so that sites that started at the same time do not send their queries at the same time.
-func jitter(d time.Duration) time.Duration {
+func (w *watch) jitter(d time.Duration) time.Duration {
 	fivePercent, tenPercent := d/20, d/10
 	if fivePercent <= 0 {
 		return d
 	}
-	return d - fivePercent + rand.N(tenPercent)
+	return d - fivePercent + time.Duration(w.random.Int64N(int64(tenPercent)))
 }
 
 // backoff returns the delay before a round that had no quorum is retried. last is the previous delay.

@@ -3,6 +3,7 @@ package detect
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -24,6 +25,7 @@ type watch struct {
 	*Detector
 	report func(Report)
 	budget budget
+	random *rand.Rand // of the delays; sleep.WithSeed makes them repeatable
 
 	state     Confirming // the current address, and a new one that is not confirmed yet
 	published Decision   // the result of the last round
@@ -49,6 +51,7 @@ func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
 	w := &watch{
 		Detector: d, report: report, nextRound: time.Now(),
 		budget: budget{limit: d.plan.PerOperator, spent: map[string][]time.Time{}},
+		random: rand.New(rand.NewPCG(uint64(sleep.Jitter(ctx, math.MaxInt64)), 0)),
 	}
 	if check(from.Addr, d.plan.Family) == nil {
 		w.state = Confirming{Current: from.Addr, Inherited: from.Inherited}
@@ -226,7 +229,7 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		w.missed = 0
 		w.urgent = false
 		maxJitter := w.plan.Audit / 10
-		w.nextRound = now.Add(w.plan.Audit + rand.N(maxJitter))
+		w.nextRound = now.Add(w.plan.Audit + time.Duration(w.random.Int64N(int64(maxJitter))))
 		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
@@ -238,7 +241,7 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 	default: // no quorum
 		w.wait = backoff(w.wait)
 		w.urgent = true
-		w.nextRound = now.Add(jitter(w.wait))
+		w.nextRound = now.Add(w.jitter(w.wait))
 		w.nextCanary = time.Time{}
 		if noResponse(answers) {
 			// The site is probably offline. The next response of a canary starts a round at once.
