@@ -77,7 +77,7 @@ func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 	}
 	isOurs := len(r.reports) > 0 || len(c.Hosts) == 0
 	if remarks := r.examiner.Remarks(c); len(remarks) > 0 && isOurs && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
-		r.add(c, finding.NoHost, warningOf(report.Doubtful, report.Brief), remarks[0].Reason)
+		r.add(c, finding.NoHost, subjectOfRemarks(remarks), remarks[0].Reason)
 	}
 	return r.reports
 }
@@ -139,6 +139,14 @@ func (r *reporter) isDenied(c *claim.Claim, v *zones.View, host string) bool {
 
 func warningOf(reason report.Reason, patience report.Patience) report.Subject {
 	return report.Subject{Reason: reason, Level: report.Warning, Patience: patience}
+}
+
+// subjectOfRemarks returns the subject for the remarks on an object. An annotation that hides something from external-dns is no mistake.
+func subjectOfRemarks(remarks []finding.Finding) report.Subject {
+	if slices.ContainsFunc(remarks, func(f finding.Finding) bool { return !f.Kind.IsExclusion() }) {
+		return warningOf(report.Doubtful, report.Brief)
+	}
+	return report.Subject{Reason: report.Doubtful, Level: report.Remark}
 }
 
 // subjectOfCause returns the subject for a host that external-dns does not request for an object.

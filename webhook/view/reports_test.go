@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // expectReports checks the beginnings of all reports that can become an Event, with the changes since a time.
@@ -174,6 +175,39 @@ func TestAMistakeInAnAnnotationGetsAWarning(t *testing.T) {
 				if !slices.ContainsFunc(reports, func(r report.Report) bool { return r.Level == report.Warning }) {
 					t.Errorf("%s: %s causes no warning", tt.annotation, tt.value)
 				}
+			}
+		})
+	}
+}
+
+func TestAnAnnotationThatHidesSomethingOnPurposeGetsNoWarning(t *testing.T) {
+	const own, other = "lan.example.org/", "external-dns.kubernetes.io/"
+	for name, tt := range map[string]struct {
+		annotations map[string]string
+		want        report.Level
+	}{
+		"an opt-out":               {map[string]string{own + "controller": "none"}, report.Remark},
+		"for another external-dns": {map[string]string{other + "target": "203.0.113.10"}, report.Remark},
+		"beside a mistake":         {map[string]string{other + "target": "203.0.113.10", own + "ttl": "soon"}, report.Warning},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startSpokes(t, "spoke-1")[0]
+			s.change = func(c *view.Config) { c.Installation.Prefixes = []string{own} }
+			s.reload()
+			c := &claim.Claim{
+				Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}, IngressClass: "public", Hosts: []string{"www.example.org"},
+				Targets: []string{"10.0.0.1"}, Annotations: tt.annotations,
+			}
+			s.setObjects([]object{{claim: c, endpoints: eps{a(c.Hosts[0], c.Targets[0]).WithLabel("resource", c.Ref.String())}}})
+			runSpokes(time.Minute, s)
+			highest := report.Unchanged
+			for reports := range s.rig.Survey(time.Now()).Reports {
+				for _, r := range reports {
+					highest = max(highest, r.Level)
+				}
+			}
+			if highest != tt.want {
+				t.Errorf("%s: the highest level is %d, want %d", name, highest, tt.want)
 			}
 		})
 	}
