@@ -40,7 +40,9 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	peer, err := b.upstreamLatency(ctx, c)
+	peer, err := b.measurePeer(ctx, c, 0, func(nameServer string) (samples, error) {
+		return c.latency(ctx, nameServer, b.latencySamples(), time.Second, c.existingIngress)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -175,26 +177,6 @@ func runProgram(cmd *exec.Cmd, status int) (time.Duration, error) {
 		return 0, fmt.Errorf("%s: %w\n%s", cmd.Path, err, tail)
 	}
 	return time.Since(start), nil
-}
-
-// upstreamLatency measures external-dns with its own provider, at the same interval.
-func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error) {
-	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
-	if err != nil {
-		return nil, err
-	}
-	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: "external-dns-peer", Kubeconfig: c.externalDNSKubeconfig, Sources: []string{"ingress"}, Owner: "bench", NoPrefix: true,
-		Provider: stack.RFC2136Provider(&stack.Server{Addr: addr, Key: benchKey()}, appsZone),
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer dns.Stop()
-	if err := c.awaitSample(ctx, addr); err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
-	}
-	return c.latency(ctx, addr, b.latencySamples(), time.Second, c.existingIngress)
 }
 
 // rawLatency measures a program that only watches the Ingresses and updates the zone.

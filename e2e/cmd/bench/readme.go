@@ -34,13 +34,13 @@ func (b *bench) readme(ctx context.Context) ([]row, error) {
 	first.layout, added.layout = comparison, comparison
 
 	const defaultInterval = time.Minute
-	byDefault, err := b.newNamesOfPeer(ctx, c, defaultInterval, func(nameServer string) (samples, error) {
+	byDefault, err := b.measurePeer(ctx, c, defaultInterval, func(nameServer string) (samples, error) {
 		return c.newNamesWithin(ctx, nameServer, b.repeats, defaultInterval)
 	})
 	if err != nil {
 		return nil, err
 	}
-	tuned, err := b.newNamesOfPeer(ctx, c, 0, func(nameServer string) (samples, error) {
+	tuned, err := b.measurePeer(ctx, c, 0, func(nameServer string) (samples, error) {
 		return c.newNames(ctx, nameServer, b.latencySamples())
 	}, "--txt-cache-interval=1h")
 	added.peers = []cell{timeCell("default", byDefault), timeCell("tuned", tuned)}
@@ -84,8 +84,8 @@ func readmeValues() (values, error) {
 	return values{config: config, sources: []string{"ingress", "service"}, firewall: targets["firewall"].Static[0]}, nil
 }
 
-// newNamesOfPeer lets external-dns alone publish the firewall's address for all Ingresses, and then measures new names.
-func (b *bench) newNamesOfPeer(
+// measurePeer lets external-dns alone publish all Ingresses, and then calls measure. An interval of 0 is the one that spokedns has.
+func (b *bench) measurePeer(
 	ctx context.Context, c *cluster, interval time.Duration, measure func(nameServer string) (samples, error), flags ...string,
 ) (samples, error) {
 	server, err := b.startBIND(ctx, zoneFile{name: appsZone})
@@ -93,10 +93,12 @@ func (b *bench) newNamesOfPeer(
 		return nil, err
 	}
 	defer server.Stop()
+	if c.values.firewall != "" {
+		flags = append(flags, "--ingress-class="+ingressClass, "--default-targets="+c.values.firewall, "--force-default-targets")
+	}
 	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
 		Name: b.partName("external-dns-peer"), Kubeconfig: c.externalDNSKubeconfig, Sources: c.values.sources, Interval: interval,
-		Provider:  stack.RFC2136Provider(&stack.Server{Addr: server.Addr, Key: benchKey()}, appsZone),
-		ExtraArgs: append(flags, "--ingress-class="+ingressClass, "--default-targets="+c.values.firewall, "--force-default-targets"),
+		Provider: stack.RFC2136Provider(&stack.Server{Addr: server.Addr, Key: benchKey()}, appsZone), ExtraArgs: flags,
 	})
 	if err != nil {
 		return nil, err
