@@ -26,7 +26,9 @@ nightly:
   rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]
   parallel:
     matrix:
-      - TARGETS: ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds, repeat]
+      - TARGETS:
+          ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds, repeat,
+           repeat-timing]
   script:
     # The root filesystems of the test cluster's containers cannot be on that of another container. The builds directory is a volume.
     - export TMPDIR=$CI_BUILDS_DIR/tmp && install -d -m 1777 "$TMPDIR"

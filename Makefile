@@ -194,24 +194,31 @@ conformance: server-packages ## Run the backend conformance tests on Debian's BI
 	$(call heading,conformance tests)
 	@cd e2e && $(GO_TEST) -count=1 $(SHORT) backends/rfc2136_test.go
 
-RUNS := 20
-.PHONY: repeat shuffled
-repeat: server-packages ## Run the tests of `make test` RUNS times in random order, half of the times beside a busy loop on each core
+RUNS     := 20
+REPEATED  = $(if $(AREA),$(patsubst %,./%/...,$(call areas,.,Test)))
+.PHONY: repeat repeat-timing shuffled
+repeat: ## Run the tests of `make test` RUNS times in random order, half of the times beside a busy loop on each core
 ## RUNS=20; SEED=n: repeat a run; AREA=webhook/view: only those below this folder
+repeat-timing: ## Like repeat, with 100 runs of the packages that start goroutines or draw random numbers
+repeat-timing: RUNS := 100
+repeat-timing: REPEATED = $(addprefix ./,$(sort $(dir $(shell \
+  git grep -lE '^\s*go [a-z]|\.Go\b|math/rand|sleep\.Jitter' -- '$(AREA)*.go' ':!*_test.go' ':!e2e'))))
+repeat repeat-timing: server-packages
 	@first=$(or $(SEED),$$((RANDOM * 100 + 1))); half=$$((first + $(RUNS) / 2)); \
-	  echo "to repeat these runs: make repeat SEED=$$first RUNS=$(RUNS) AREA='$(AREA)'"; \
+	  echo "to repeat these runs: make $@ SEED=$$first RUNS=$(RUNS) AREA='$(AREA)'"; \
 	  twice() { \
 	    status=0; SEEDS=$$(seq $$first $$((half - 1))) $(MAKE) shuffled "$$@" || status=1; \
 	    loops=; for _ in $$(seq $$(nproc)); do while kill -0 $$$$; do :; done 2>/dev/null & loops+=" $$!"; done; \
 	    SEEDS=$$(seq $$half $$((first + $(RUNS) - 1))) $(MAKE) shuffled "$$@" || status=1; \
 	    kill $$loops; return $$status; \
-	  }; $(call listing_failures,twice)
+	  }; $(call listing_failures,twice REPEATED='$(REPEATED)')
 	$(call elapsed,$(RUNS) runs have passed)
 
+# The conformance tests only run with all other packages.
 SHUFFLED = $(GO_TEST) -short -count=1 -timeout 3h -exec "'$(CURDIR)/e2e/scripts/repeat-test'"
 shuffled:
-	@status=0; $(SHUFFLED) -p $$(($$(nproc) + 3)) $(if $(AREA),$(patsubst %,./%/...,$(call areas,.,Test)),$(UNITS)) || status=1; \
-	  $(if $(AREA),,(cd e2e && $(SHUFFLED) backends/rfc2136_test.go) || status=1;) exit $$status
+	@status=0; $(SHUFFLED) -p $$(($$(nproc) + 3)) $(or $(REPEATED),$(UNITS)) || status=1; \
+	  $(if $(REPEATED),,(cd e2e && $(SHUFFLED) backends/rfc2136_test.go) || status=1;) exit $$status
 
 # The servers that the tests start keep their own GOGC.
 E2E := cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags='-s -w' -count=1 -timeout 45m

@@ -24,7 +24,7 @@ func TestNightlyJobsRunAllSuites(t *testing.T) {
 		return regexp.MustCompile(`[\w-]+`).FindAllString(string(match[1]), -1)
 	}
 	for _, pipeline := range []string{".github/workflows/nightly.yaml", ".gitlab-ci.yml"} {
-		nightly := wordsIn(pipeline, `(?i)targets: (\[.*\])`)
+		nightly := wordsIn(pipeline, `(?is)targets:\s+(\[.*?\])`)
 		for _, target := range wordsIn("Makefile", `(?m)^ALL_TESTS := (.+)`) {
 			if !slices.Contains(nightly, target) {
 				t.Errorf("no job of %s runs make %s", pipeline, target)
