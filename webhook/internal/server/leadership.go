@@ -271,14 +271,21 @@ func (s *Server) readZonesOnStandby(ctx context.Context) {
 	}
 }
 
-// prepareTerm reads the state of the previous leader, and replaces the views by new ones that have not read the zones, because the previous
-// leader may have changed the zones.
+// prepareTerm continues with the state of the previous leader, and with the confirmations that it has not used up.
 func (s *Server) prepareTerm(ctx context.Context) error {
 	before, err := s.readState(ctx)
 	if err != nil {
 		return fmt.Errorf("read the state of the former leader: %w", err)
 	}
+	if err := s.renewViews(ctx, before); err != nil {
+		return err
+	}
+	s.resumeConfirmations(ctx)
+	return nil
+}
 
+// renewViews replaces the views by new ones that have not read the zones, because the previous leader may have changed the zones.
+func (s *Server) renewViews(ctx context.Context, before savedState) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, _, p, err := s.assemble(ctx, s.Configuration(), s.backends)

@@ -93,12 +93,13 @@ func (r *intentRun) requireConfirmations(server int) {
 }
 
 // mayStayExcluded reports whether a step that makes a blocked name internal may leave it blocked. A mistyped rule can be accepted while an
-// object is absent, and then excludes it like any other rule. Only a change of that object ends such a block, and the leader must have
-// seen the object before.
+// object is absent or internal, and then excludes it like any other rule. Only a change of that object ends such a block, and the leader
+// must have seen the object before.
 func (r *intentRun) mayStayExcluded(host string) bool {
 	isNewLeader := r.elapsed() < r.readyAt+r.reactionTime()
 	for i := r.step; r.specs[i].mistake == mistypedRule; i-- {
-		if _, hasObject := r.specs[i].requester(host); !hasObject {
+		w, hasObject := r.specs[i].requester(host)
+		if isEdit := r.specs[i-1].mistake != mistypedRule; !hasObject || isEdit && r.specs[i].isInternal(w) {
 			return isNewLeader || hiding(r.intents.Steps[r.step-1].Value) == byHostList
 		}
 	}

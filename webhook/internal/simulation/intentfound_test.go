@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -68,6 +69,18 @@ func intentHistories() map[string]*intentHistory {
 		"an excluded name gets an annotation after a restart": sixIngresses(deleteAll, editing(mistypedRule), restoreAll,
 			restart.thenWaiting(15*time.Second), hidingBy(byAnnotation, "wiki")),
 		"an excluded name gets a drop rule": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, hidingBy(byHostList, "wiki")),
+		"a name that was internal during a typing error gets a drop rule": sixIngresses(hidingBy(byLabel, workloadNames()...),
+			editing(mistypedRule), onWiki(makePublic, ""), hidingBy(byHostList, "wiki")),
+		"a deleted name still counts after its object has returned without it": sixIngresses(onWiki(pause, ""),
+			deleting("wiki").thenWaiting(15*time.Second), onWiki(applyObjects, ""),
+			intent{Action: rename, Workloads: []string{"support", "download"}}).where(func(h *intentHistory) {
+			h.Workloads, h.Rails.MaxDeleteMin, h.Rails.DeleteAfter = h.Workloads[3:], 2, 10*time.Second
+			h.Installation.MaxWait, h.Rails.MaxDeleteShare = 10*time.Second, 0.25
+		}),
+		"a new leader knows the confirmation of waiting deletions": sixIngresses(deleting("grafana", "careers", "support"), confirmAll,
+			onWiki(rename, ""), restart).where(hasTwoReplicas).where(func(h *intentHistory) {
+			h.Workloads, h.Rails.MaxDeleteMin, h.Installation.MaxWait = slices.Delete(h.Workloads[:5], 2, 3), 3, 10*time.Second
+		}),
 		"a mistyped rule releases no blocked exclusion": sixIngresses(hidingBy(byLabel, workloadNames()...), confirmA.thenWaiting(long),
 			deleting("support", "download").thenWaiting(long), editing(mistypedRule).thenWaiting(long)),
 		"objects return before their confirmation is read": sixIngresses(blocked, confirmAll, restoreAll, blocked).

@@ -99,6 +99,9 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	e.wasPublished = before.reason == isRequested && before.records == existing.String() && len(e.namespaces) == 1
 	e.isFrozen = next.reason == isPaused && (e.wasPublished || before.mustStay != "")
 	e.setAt, e.countsUntil = max(r.elapsed(), r.readyAt), e.due+eventTime
+	if staysDeleted := len(existing) == 0 && next.reason != isRequested && before.confirmedAt == 0; staysDeleted && before.deleted > 0 {
+		e.deleted, e.setAt = before.deleted, before.setAt // the deletion counts for its minute, whatever becomes of the object
+	}
 	if e.wasPublished && next.reason == isGone {
 		e.notBefore = r.elapsed() + next.delay
 	}
