@@ -35,18 +35,23 @@ func (f *factSource) awaitsObjects() bool {
 	return f.config.Claims != nil && f.config.Claims.Synced() != nil
 }
 
+// interruption returns why the objects may lack their latest changes, or "".
+func (f *factSource) interruption() string {
+	if f.config.Interrupted == nil {
+		return ""
+	}
+	return f.config.Interrupted()
+}
+
 // of returns what the rules need to know about the objects and the zones. snapshot is nil before the zones are first listed.
 func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	c := f.config
 	facts := policy.Facts{
 		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
-		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Holders: f.holders.get(),
+		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Holders: f.holders.get(), Interrupted: f.interruption(),
 	}
 	if c.LastDefaultClass != nil {
 		facts.LastDefaultClass = c.LastDefaultClass()
-	}
-	if c.Interrupted != nil {
-		facts.Interrupted = c.Interrupted()
 	}
 	if c.ReadyUnknown != nil {
 		facts.ReadyUnknown = c.ReadyUnknown()

@@ -16,8 +16,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// AwaitsObjects reports whether the webhook watches objects, and has not read them yet.
-func (r *retainer) AwaitsObjects() bool { return r.facts.awaitsObjects() }
+// AwaitsObjects reports whether the webhook watches objects, and may lack some of them, or their latest changes.
+func (r *retainer) AwaitsObjects() bool {
+	return r.facts.awaitsObjects() || r.facts.interruption() != ""
+}
 
 // UnwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, or nil if no record may count as unwanted. The function gets this
 // cluster's records of a host, and their ownership records. It reports whether no object requests them any more, according to either:
@@ -56,7 +58,7 @@ func (r *retainer) UnwantedIn(
 		}
 
 		// What the watched objects show now.
-		if r.facts.objects() == nil || r.AwaitsObjects() {
+		if r.facts.objects() == nil || r.facts.awaitsObjects() {
 			return false
 		}
 		described := r.describeShared(v, host, records)

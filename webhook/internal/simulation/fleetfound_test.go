@@ -54,6 +54,11 @@ func returningHistories() map[string]*fleetHistory {
 				{In: blue, LoseAPI: true, Wait: 70 * time.Second},
 			},
 		},
+		"a lost cluster reaches the DNS server again while its watch is interrupted": {Spokes: blueAndGreen, Steps: []fleetStep{
+			{In: green, Disconnect: []int{internalServer, publicServer}, Wait: 25 * time.Second},
+			{In: green, Delete: www, Wait: 45 * time.Second},
+			{In: green, LoseAPI: true, Wait: 12 * time.Second},
+		}},
 		"a cluster has stopped sharing, and deleted its object": {Spokes: blueAndGreen, Steps: []fleetStep{
 			{In: green, Share: shareDisabled, Wait: time.Minute},
 			{In: blue, Delete: www, Wait: 10 * time.Second},
@@ -200,6 +205,8 @@ func failoverHistories() map[string]*fleetHistory {
 		"the primary loses its load balancer": withSteps(fleetStep{In: blue, LoadBalancer: loadBalancerLost, Wait: time.Minute}),
 		"the primary loses its API server, and its pod restarts": withSteps(
 			fleetStep{In: blue, LoseAPI: true, Wait: untilLost}, fleetStep{In: blue, Stop: true, Start: true, Wait: untilLost}),
+		"the standby loses its API server before it has removed a name": withSteps(fleetStep{In: green, Delete: www},
+			fleetStep{In: green, LoseAPI: true, Wait: untilLost}, fleetStep{In: blue, LoadBalancer: loadBalancerLost, Wait: time.Minute}),
 		"the standby's pod is evicted while the primary's timeout runs": withSteps(
 			fleetStep{In: blue, Stop: true, Wait: 15 * time.Second}, evictStandby, evictStandby, evictStandby, evictStandby),
 		"the standby drops the name when the primary has just returned": withSteps(

@@ -132,10 +132,11 @@ func (c nameChange) leavesToBlocked(s *spoke) bool {
 
 // statesTakenAsCurrent returns the states of a cluster on which the writer may base its change.
 func (c nameChange) statesTakenAsCurrent(s *spoke) []spokeState {
-	if s == c.by.spoke || !s.mayBeSilent() {
+	if s == c.by.spoke || !s.mayBeSilent() && !s.mayLackAPI() {
 		return s.statesWithin(spokeReactionTime)
 	}
-	// Other clusters have to rely on what a silent one has stored, until they miss its heartbeats.
+	// Other clusters have to rely on what a silent one has stored, until they miss its heartbeats. One without its API server is never
+	// excluded, because its application may still run (docs/shared-names.md).
 	if isMissed := c.before.parts[s.Name].Away; isMissed {
 		return s.statesWithin(spokeReactionTime + leaveOutAfter/2)
 	}

@@ -161,3 +161,8 @@ func (s *spoke) always(states []spokeState, at name, condition func(request) boo
 func (s *spoke) mayBeSilent() bool {
 	return slices.ContainsFunc(s.recentStates(), spokeState.isSilent)
 }
+
+// mayLackAPI reports whether the cluster may not have processed its last changes, because it has lost its API server.
+func (s *spoke) mayLackAPI() bool {
+	return slices.ContainsFunc(s.recentStates(), func(state spokeState) bool { return state.lacksAPI })
+}

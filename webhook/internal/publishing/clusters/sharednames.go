@@ -31,7 +31,7 @@ type Writer interface {
 
 // Objects says whether the objects of this cluster still request its records.
 type Objects interface {
-	// AwaitsObjects reports whether the webhook watches objects, and has not read them yet.
+	// AwaitsObjects reports whether the webhook watches objects, and may lack some of them, or their latest changes.
 	AwaitsObjects() bool
 	// UnwantedIn returns share.HeartbeatMonitor.IsUnwanted for a zone, or nil if no record may count as unwanted. heartbeatHadExpired means
 	// that the heartbeat of our owner ID had just expired, so that no other cluster with this ID was running.
