@@ -201,9 +201,11 @@ repeat: ## Run the tests of `make test` RUNS times in random order, half of the 
 ## RUNS=20; SEED=n: repeat a run; AREA=webhook/view: only those below this folder
 repeat-timing: ## Like repeat, with 100 runs of the packages that start goroutines or draw random numbers
 repeat-timing: RUNS := 100
-repeat-timing: REPEATED = $(addprefix ./,$(sort $(dir $(shell \
-  git grep -lE '^\s*go [a-z]|\.Go\b|math/rand|sleep\.Jitter' -- '$(AREA)*.go' ':!*_test.go' ':!e2e'))))
+repeat-timing: FILES = $(shell git grep --untracked -lE '^\s*go [a-z]|\.Go\b|math/rand|sleep\.Jitter' -- \
+  $(patsubst %,'%/*.go',$(call areas,.,Test)) ':!*_test.go')
+repeat-timing: REPEATED = $(or $(addprefix ./,$(sort $(dir $(FILES)))),$(error $(AREA) has no goroutines or random numbers))
 repeat repeat-timing: server-packages
+	@[[ '$(RUNS)' =~ ^[1-9][0-9]*$$ ]] && (($(RUNS) > 1)) || { echo 'RUNS is "$(RUNS)": must be a number from 2' >&2; exit 1; }
 	@first=$(or $(SEED),$$((RANDOM * 100 + 1))); half=$$((first + $(RUNS) / 2)); \
 	  echo "to repeat these runs: make $@ SEED=$$first RUNS=$(RUNS) AREA='$(AREA)'"; \
 	  twice() { \

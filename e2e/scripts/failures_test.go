@@ -18,6 +18,7 @@ var hasRun bool
 func TestFirst(t *testing.T)  { hasRun = true }
 func TestSecond(t *testing.T) { if !hasRun && os.Getenv("FAULT") == "order" { t.Error("wrong order") } }
 func TestSeed(t *testing.T)   { t.Run("sub", func(t *testing.T) { if os.Getenv("RAPID_SEED") == os.Getenv("FAULT") { t.Fail() } }) }
+func TestPrints(t *testing.T) { if os.Getenv("FAULT") == "print" { print("no line end "); t.Fail() } }
 func TestHangs(t *testing.T)  { if os.Getenv("FAULT") == "hang" { time.Sleep(time.Hour) } }
 `
 
@@ -32,6 +33,7 @@ func TestAFailureIsListedWithACommandThatRepeatsIt(t *testing.T) {
 		"the same seed": {"7", "-short", "FAIL ./a: TestSeed\n     RAPID_SEED=7 go test -short -count=1 -run '^(TestSeed)$' ./a\n"},
 		"another seed":  {"3", repeat, "FAIL ./a: TestSeed\n     RAPID_SEED=3 go test -count=1 -shuffle=3 ./a\n"},
 		"an order":      {"order", repeat, "FAIL ./a: TestSecond\n"},
+		"other output":  {"print", "-short", "FAIL ./a: TestPrints\n"},
 		"a timeout":     {"hang", "-timeout=2s", "FAIL ./a: TestHangs\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
