@@ -81,6 +81,10 @@ func intentHistories() map[string]*intentHistory {
 			onWiki(rename, ""), restart).where(hasTwoReplicas).where(func(h *intentHistory) {
 			h.Workloads, h.Rails.MaxDeleteMin, h.Installation.MaxWait = slices.Delete(h.Workloads[:5], 2, 3), 3, 10*time.Second
 		}),
+		"a waiting deletion is blocked after a restart, just before its confirmation is read": sixIngresses(deleting("grafana"),
+			restart.thenWaiting(time.Second), confirmAll, hidingBy(byAnnotation, "careers", "billing")).where(func(h *intentHistory) {
+			h.Workloads, h.Rails.MaxDeleteMin, h.Installation.StateLease = h.Workloads[:3], 2, true
+		}),
 		"a mistyped rule releases no blocked exclusion": sixIngresses(hidingBy(byLabel, workloadNames()...), confirmA.thenWaiting(long),
 			deleting("support", "download").thenWaiting(long), editing(mistypedRule).thenWaiting(long)),
 		"objects return before their confirmation is read": sixIngresses(blocked, confirmAll, restoreAll, blocked).

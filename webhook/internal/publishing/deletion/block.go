@@ -15,6 +15,10 @@ import (
 type block struct {
 	blocking
 	grounds map[uint32]retention.Ground // by the hashOf each record; nil stands for all records of the namespace
+
+	// restoredSince is blockedAt of a block from an earlier process, and otherwise zero. Only such a block shows when a ground has begun. A
+	// new one can follow long after that, and after a confirmation that has not been read yet.
+	restoredSince time.Time
 }
 
 type blockKey struct{ view, zone, owner, namespace string }
@@ -72,10 +76,10 @@ func (r *review) resumeBlock(d *Candidate, formerViews []string) {
 	for _, view := range append(formerViews, d.View) {
 		if b := r.blocks[d.blockKey(view)]; b != nil && b.blockedShare >= r.Limit.Share && b.has(d) {
 			d.blocking.add(b.blocking)
+			if isFirstSeen := d.groundSince == 0; isFirstSeen && !b.restoredSince.IsZero() {
+				d.groundSince = b.restoredSince.UnixNano()
+			}
 		}
-	}
-	if isFirstSeen := d.groundSince == 0; isFirstSeen && d.blockedShare > 0 {
-		d.groundSince = d.blockedAt.UnixNano()
 	}
 }
 

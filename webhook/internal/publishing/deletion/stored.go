@@ -60,6 +60,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	notAfterNow := func(at time.Time) time.Time { return now.Add(min(0, at.Sub(now))) } // the clock of the previous leader may be ahead
 	for _, stored := range all {
 		b := &block{blocking: blocking{min(stored.Share, maxBlockedShare), notAfterNow(stored.Since), notAfterNow(stored.LimitedAt)}}
+		b.restoredSince = b.blockedAt
 		if count := stored.Records.len(); count > 0 {
 			b.grounds = make(map[uint32]retention.Ground, count)
 			if len(stored.Grounds) != count {
