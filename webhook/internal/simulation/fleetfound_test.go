@@ -59,6 +59,12 @@ func returningHistories() map[string]*fleetHistory {
 			{In: green, Delete: www, Wait: 45 * time.Second},
 			{In: green, LoseAPI: true, Wait: 12 * time.Second},
 		}},
+		"an object returns without sharing, while the other cluster waits to delete": {
+			Spokes: []spokeSettings{
+				withWWW(blue, shareAsFirst), {Name: green, MaxWait: 10 * time.Second, Apps: []app{{Host: www, Share: shareAsFirst}}},
+			},
+			Steps: []fleetStep{{In: green, Delete: www}, {In: blue, Delete: www}, {In: green, Put: &app{Host: www}}},
+		},
 		"a cluster has stopped sharing, and deleted its object": {Spokes: blueAndGreen, Steps: []fleetStep{
 			{In: green, Share: shareDisabled, Wait: time.Minute},
 			{In: blue, Delete: www, Wait: 10 * time.Second},

@@ -174,7 +174,8 @@ func (s *SharedNames) dueUpdates(ctx context.Context, snapshot *zones.Snapshot, 
 		monitor := s.Monitors.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = content.View.UsesCache()
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now()) // our own heartbeat has expired, or had a moment ago
-		if wasJustSilent && s.Objects.AwaitsObjects() && !content.Shared.IsInUse() {
+		monitor.AwaitsObjects = s.Objects.AwaitsObjects()
+		if wasJustSilent && monitor.AwaitsObjects && !content.Shared.IsInUse() {
 			// This cluster is back from an outage, and does not know its objects yet. A heartbeat would make the other clusters use its
 			// stored records again, although their objects may be gone.
 			continue

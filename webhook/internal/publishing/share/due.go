@@ -42,6 +42,9 @@ func (m *HeartbeatMonitor) sharedNameChanges(z *Zone, policies map[string]Policy
 			changes = append(changes, m.withdrawal(z, n, policy, now)...)
 			continue
 		}
+		if m.AwaitsObjects && own.Excluded { // the object may be gone
+			policy, decided = Policy{}, false
+		}
 		if decided && !policy.decidesExclusion() {
 			due, awaitsStandby := m.stopSharing(z, n, now)
 			if awaitsStandby {

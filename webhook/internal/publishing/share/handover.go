@@ -19,6 +19,10 @@ func (m *HeartbeatMonitor) stopSharing(z *Zone, n *Name, now time.Time) (changes
 		// The TXT record is deleted, and this cluster's records replace the answer.
 		return z.answerChanges(n.Host, n.txt, nil, n.Answer, own.Records), false
 	}
+	if own.isLeaving() { // the object is back, so the last other cluster must not delete the name
+		own.Priority = lastResortPriority
+		return z.rewriteClusters(n, n.replacing(own)), false
+	}
 	if own.Excluded {
 		return z.repairs(n), false
 	}

@@ -103,3 +103,16 @@ func TestAStandbyThatStillRequestsTheNameGetsIt(t *testing.T) {
 	m.keepsAnswer(greenAddress, DefaultTimeout)
 	m.keepsAnswer(blueAddress, DefaultTimeout)
 }
+
+// A cluster that is the last one of any name keeps writing heartbeats, so each of its other names needs this protection.
+func TestAnExcludedClusterOnlyReturnsWhenItKnowsItsObjects(t *testing.T) {
+	m := newMove(t)
+	m.green.unshared, m.green.running = false, false
+	for start := m.now; m.now.Sub(start) < 2*DefaultTimeout; m.now = m.now.Add(5 * time.Second) {
+		m.blue.run()
+	}
+	m.green.running, m.green.monitor.AwaitsObjects = true, true
+	m.keepsAnswer(blueAddress, DefaultTimeout)
+	m.green.monitor.AwaitsObjects = false
+	m.keepsAnswer(greenAddress, time.Minute)
+}

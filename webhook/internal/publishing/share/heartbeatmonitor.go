@@ -17,6 +17,8 @@ type HeartbeatMonitor struct {
 	IsCached bool
 	// IsUnwanted reports whether it is certain that no object of this cluster requests its records of a host any more. It may be nil.
 	IsUnwanted func(host string, records []backend.RRset) bool
+	// AwaitsObjects is true while the policies may be outdated. This cluster's excluded records then stay as they are.
+	AwaitsObjects bool
 
 	lastHeartbeats map[string]lastHeartbeat
 	checked        *Zone // the listing of the last check, with the presence that follows from it
