@@ -69,14 +69,16 @@ func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 		}
 	}
 	lacksHosts := c.Kind == "ingress" && len(c.Hosts) == 0 && !c.IsTerminating
-	if lacksHosts && len(r.reports) == 0 && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+	remarks := r.examiner.Remarks(c)
+	hidesHosts := slices.ContainsFunc(remarks, func(f finding.Finding) bool { return f.Kind.IsExclusion() })
+	if lacksHosts && !hidesHosts && len(r.reports) == 0 && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
 		r.add(c, finding.NoHost, subjectOfCause(finding.Finding{}), finding.NoHostReason)
 	}
 	for _, d := range r.defenses[c.Ref] {
 		r.add(c, d.host, report.Subject{Reason: report.Defended, Level: report.Remark}, "")
 	}
 	isOurs := len(r.reports) > 0 || len(c.Hosts) == 0
-	if remarks := r.examiner.Remarks(c); len(remarks) > 0 && isOurs && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+	if len(remarks) > 0 && isOurs && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
 		r.add(c, finding.NoHost, subjectOfRemarks(remarks), remarks[0].Reason)
 	}
 	return r.reports

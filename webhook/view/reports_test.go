@@ -212,3 +212,16 @@ func TestAnAnnotationThatHidesSomethingOnPurposeGetsNoWarning(t *testing.T) {
 		})
 	}
 }
+
+func TestAnIngressThatExternalDNSIgnoresIsNotSaidToLackAHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const prefix = "external-dns.kubernetes.io/"
+		s := startSpokes(t, "spoke-1")[0]
+		s.change = func(c *view.Config) { c.Installation.Prefixes = []string{prefix} }
+		s.reload()
+		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}
+		s.setObjects([]object{{claim: &claim.Claim{Ref: ref, Annotations: map[string]string{prefix + "controller": "none"}}}})
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now(), "shop NameDoubtful the annotation "+prefix+`controller is "none": external-dns ignores the object`)
+	})
+}

@@ -148,6 +148,9 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 	}
 
 	prefix, name := k.split(key)
+	if original, exists := c.Annotations[k.Prefixes[0]+name]; exists && prefix != k.Prefixes[0] && original == c.Annotations[key] {
+		return None, "" // the original gets the remark; a claim has such a copy of each annotation with a custom prefix
+	}
 	intendedName := nearestName(name)
 	if isOverride(name) {
 		if isStandard(prefix) {
@@ -169,7 +172,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 		return k.checkValue(c, key)
 	case c.Annotations[keyInEffect] == c.Annotations[key]:
 		return None, ""
-	case slices.Contains(k.Prefixes, prefix):
+	case slices.Contains(k.Prefixes, prefix) || !isStandard(prefix):
 		return Mistake, fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
 	}
 	return ForOthers, "is ignored, because this external-dns reads " + keyInEffect + ", which has another value"

@@ -178,3 +178,20 @@ func TestMistakesOfGateway(t *testing.T) {
 		}
 	}
 }
+
+func TestAMisspelledKeyBesideTheRightOneIsOneMistake(t *testing.T) {
+	const custom = "lan.example.org/"
+	for wrong, tt := range map[string]struct {
+		read        string
+		annotations map[string]string
+	}{
+		"external-dns.kubernets.io/ttl": {prefix, map[string]string{prefix + "ttl": "60"}},
+		custom + "tll":                  {custom, map[string]string{custom + "ttl": "60", prefix + "ttl": "60", prefix + "tll": "30"}},
+	} {
+		tt.annotations[wrong] = "30"
+		got := (Keys{Prefixes: []string{tt.read}}).remarks(ingress(tt.annotations), nil)
+		if len(got) != 1 || got[0].Kind != Mistake || got[0].key != wrong {
+			t.Errorf("%s: got %v", wrong, got)
+		}
+	}
+}
