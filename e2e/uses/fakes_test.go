@@ -16,7 +16,7 @@ func (s *suite) serveToPods(ca *pki.Authority, service http.Handler) string {
 	s.Helper()
 	server, err := s.ServeToPods(s.Context(), ca, service)
 	s.must(err)
-	s.Cleanup(server.Close)
+	s.whole.Cleanup(server.Close)
 	return server.URL
 }
 

@@ -24,13 +24,15 @@ type suite struct {
 	*testing.T
 	*release.Environment
 	quietSince time.Time // earlier warnings in logs were expected
+	// whole is the test that owns the cluster. A release runs until its end, and would report the loss of its fake service to later tests.
+	whole *testing.T
 }
 
 // TestUses installs each example into a namespace of one cluster. All releases see all objects, so each has a zone of its own.
 func TestUses(t *testing.T) {
 	environment := release.New(t.TempDir())
 	t.Cleanup(environment.Close)
-	s := &suite{T: t, Environment: environment}
+	s := &suite{T: t, Environment: environment, whole: t}
 	s.must(s.Build(t.Context()))
 	s.must(s.StartCluster(t.Context()))
 	crds, err := stack.GatewayAPICRDs("standard")
@@ -50,7 +52,7 @@ func TestUses(t *testing.T) {
 		{"dynamic-dns", addressHasChanged},
 	} {
 		t.Run(use.name, func(t *testing.T) {
-			s := &suite{T: t, Environment: environment}
+			s := &suite{T: t, Environment: environment, whole: s.whole}
 			defer s.describeFailure(use.name)
 			use.test(s)
 		})
