@@ -138,6 +138,8 @@ func intentHistories() map[string]*intentHistory {
 			where(hasOneService),
 		"a private target excludes a confirmed ClusterIP": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP, confirmAll,
 			editing(privateTarget)).where(hasOneService),
+		"a confirmed ClusterIP is deleted": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP.thenWaiting(long), confirmAll,
+			deleting("wiki")).where(hasOneService),
 		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),

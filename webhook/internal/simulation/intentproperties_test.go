@@ -87,9 +87,12 @@ func (r *intentRun) updateGoal(e *expectation) {
 		next = r.intents.afterMove(next)
 	}
 
-	before, _ := r.specs[max(0, r.step-1)].requester(e.host)
+	before, hadObject := r.specs[max(0, r.step-1)].requester(e.host)
+	// A confirmation does not cover an object that only gives up its name afterwards (docs/design/records.md), so the block can stay.
+	givesUpAfterConfirmation := e.reason == isGone && e.confirmedAt > 0 && hadObject && !hasObject
 	if mayHaveNewCause := before != w && next.delay > 0; next != e.goal || mayHaveNewCause {
 		r.setGoal(e, next, existing)
+		e.mayBeBlocked = e.mayBeBlocked || givesUpAfterConfirmation
 	}
 }
 
