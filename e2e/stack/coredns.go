@@ -51,7 +51,7 @@ func (s *Stack) CoreDNS(ctx context.Context, cfg CoreDNSConfig) (*CoreDNS, error
 		Corefile: filepath.Join(s.Dir, cfg.Name+".Corefile"),
 	}
 	ready := func(ctx context.Context) error {
-		_, err := exchange(ctx, c.Addr, dns.Fqdn(cfg.Zones[0]), "SOA")
+		_, err := exchange(ctx, c.Addr, dns.Fqdn(cfg.Zones[0]), "SOA", queryTimeout)
 		return err
 	}
 	c.Part, err = s.RunCoreDNS(ctx, cfg.Tool, cfg.Name, cfg.corefile(port), ready)

@@ -17,7 +17,7 @@ import (
 // sorted values of the requested type, formatted by backend.Canonical. They include values behind a CNAME and, for a delegated name, those
 // in the referral. NXDOMAIN and NODATA result in no values. Any response code other than NOERROR and NXDOMAIN is an error.
 func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
-	in, err := exchange(ctx, addr, name, typ)
+	in, err := exchange(ctx, addr, name, typ, queryTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
@@ -32,9 +32,10 @@ func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	return set.Values, nil
 }
 
-// QueryTTL is like Query, but returns the TTL of the first record of that type, or an error if there is none.
+// QueryTTL is like Query, but returns the TTL of the first record of that type, or an error if there is none. It is meant for a
+// server that runs, so it also waits for a busy one.
 func QueryTTL(ctx context.Context, addr, name, typ string) (time.Duration, error) {
-	in, err := exchange(ctx, addr, name, typ)
+	in, err := exchange(ctx, addr, name, typ, Patience)
 	if err != nil {
 		return 0, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
@@ -95,7 +96,10 @@ func EventuallyAnswers(ctx context.Context, addr, name, typ string, values ...st
 	})
 }
 
-func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
+// queryTimeout is short, because tests also query servers that hang.
+const queryTimeout = 5 * time.Second
+
+func exchange(ctx context.Context, addr, name, typ string, tcpTimeout time.Duration) (*dns.Msg, error) {
 	code, ok := dns.StringToType[typ]
 	if !ok {
 		return nil, errors.New("unknown type")
@@ -109,7 +113,7 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 	udp := &dns.Client{Timeout: 2 * time.Second}
 	in, _, err := udp.ExchangeContext(ctx, m, addr)
 	if err != nil || in.Truncated {
-		tcp := &dns.Client{Net: "tcp", Timeout: 5 * time.Second}
+		tcp := &dns.Client{Net: "tcp", Timeout: tcpTimeout}
 		in, _, err = tcp.ExchangeContext(ctx, m, addr)
 	}
 	if err != nil {
