@@ -172,7 +172,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 		return k.checkValue(c, key)
 	case c.Annotations[keyInEffect] == c.Annotations[key]:
 		return None, ""
-	case slices.Contains(k.Prefixes, prefix) || !isStandard(prefix):
+	case slices.Contains(k.Prefixes, prefix) || isMisspelledStandard(prefix):
 		return Mistake, fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
 	}
 	return ForOthers, "is ignored, because this external-dns reads " + keyInEffect + ", which has another value"
@@ -181,6 +181,10 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 // isStandard reports whether a prefix is one of external-dns's two defaults.
 func isStandard(prefix string) bool {
 	return prefix == annotation.Prefix || prefix == annotation.AlphaPrefix
+}
+
+func isMisspelledStandard(prefix string) bool {
+	return !isStandard(prefix) && intendedWord(prefix, []string{annotation.Prefix, annotation.AlphaPrefix}) != ""
 }
 
 // keyFor returns the annotation of an object from which external-dns reads a setting, or "".

@@ -195,3 +195,11 @@ func TestAMisspelledKeyBesideTheRightOneIsOneMistake(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCustomPrefixOfAnotherInstallationIsNoMistake(t *testing.T) {
+	const other = "external-dns.lan.example.org/ttl"
+	c := ingress(map[string]string{prefix + "ttl": "60", other: "30"})
+	if got, why := (Keys{Prefixes: []string{prefix}}).checkAnnotation(c, other, nil); got != ForOthers {
+		t.Errorf("got kind %d: %s", got, why)
+	}
+}
