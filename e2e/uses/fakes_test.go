@@ -16,7 +16,7 @@ func (s *suite) serveToPods(ca *pki.Authority, service http.Handler) string {
 	s.Helper()
 	server, err := s.ServeToPods(s.Context(), ca, service)
 	s.must(err)
-	s.whole.Cleanup(server.Close)
+	s.Cleanup(server.Close)
 	return server.URL
 }
 

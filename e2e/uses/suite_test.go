@@ -24,15 +24,13 @@ type suite struct {
 	*testing.T
 	*release.Environment
 	quietSince time.Time // earlier warnings in logs were expected
-	// whole is the test that owns the cluster. A release runs until its end, and would report the loss of its fake service to later tests.
-	whole *testing.T
 }
 
 // TestUses installs each example into a namespace of one cluster. All releases see all objects, so each has a zone of its own.
 func TestUses(t *testing.T) {
 	environment := release.New(t.TempDir())
 	t.Cleanup(environment.Close)
-	s := &suite{T: t, Environment: environment, whole: t}
+	s := &suite{T: t, Environment: environment}
 	s.must(s.Build(t.Context()))
 	s.must(s.StartCluster(t.Context()))
 	crds, err := stack.GatewayAPICRDs("standard")
@@ -52,11 +50,19 @@ func TestUses(t *testing.T) {
 		{"dynamic-dns", addressHasChanged},
 	} {
 		t.Run(use.name, func(t *testing.T) {
-			s := &suite{T: t, Environment: environment, whole: s.whole}
+			s := &suite{T: t, Environment: environment}
+			defer s.stopWebhook(use.name)
 			defer s.describeFailure(use.name)
 			use.test(s)
 		})
 	}
+}
+
+// stopWebhook removes the webhook of a finished test, and the warnings about the outages that the test has caused. Otherwise the webhook
+// would report the loss of its DNS service while a later test expects no warning.
+func (s *suite) stopWebhook(namespace string) {
+	s.kubectl("delete", "deployments", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "--cascade=foreground")
+	s.kubectl("delete", "events", "-A", "--field-selector=type=Warning,source=spokedns-webhook")
 }
 
 func (s *suite) must(err error) {
