@@ -345,7 +345,7 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 // applySourceCRDs applies the CRDs of the kinds that external-dns's sources read.
 func (s server) applySourceCRDs() {
 	s.Helper()
-	gatewayAPICRDs := func() (string, error) { return stack.GatewayAPICRDs("experimental") }
+	gatewayAPICRDs := func() (string, error) { return stack.GatewayAPICRDs("standard") } // the oldest API server rejects the other channel
 	var crds []string
 	for _, find := range []func() (string, error){
 		gatewayAPICRDs, stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs,

@@ -16,8 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// GatewayAPICRDs returns the path of the Gateway API's CRDs: Gateway, ListenerSet, HTTPRoute, GRPCRoute and
-// TLSRoute in the "standard" channel, TCPRoute and UDPRoute too in the "experimental" one.
+// GatewayAPICRDs returns the path of the Gateway API's CRDs in the channel "standard" or "experimental".
 func GatewayAPICRDs(channel string) (string, error) {
 	return modulePath("sigs.k8s.io/gateway-api", "config/crd", channel)
 }
