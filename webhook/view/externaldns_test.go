@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -407,8 +408,17 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 			dns.reloadWhileSynchronizing(t, rt, s, calls)
 		}
 		dns.settle(rt)
+		// An edit can leave a rule without any object, which looks like a mistake. Here, all edits are intended.
+		suspicious := dns.rig.Names(view.Query{Situation: view.Suspicious, Limit: 1000}).Names
+		confirmed := dns.rig.UseConfirmations(confirmation.Of(suspicious, time.Now()))
+		if len(confirmed) > 0 {
+			dns.settle(rt)
+			confirmed = dns.rig.UseConfirmations(confirmed) // accepts the edit
+			dns.settle(rt)
+		}
 		time.Sleep(wait)
 		dns.settle(rt)
+		dns.rig.UseConfirmations(confirmed)
 	}
 
 	fresh := newExternalDNS(t, s, config)

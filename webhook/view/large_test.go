@@ -20,7 +20,7 @@ import (
 // memoryMeter is a backend that measures the memory in use when it receives changes.
 type memoryMeter struct {
 	backend.Backend
-	peak uint64
+	peak int64
 }
 
 func (meter *memoryMeter) Apply(ctx context.Context, zone string, changes []backend.Change) error {
@@ -28,11 +28,12 @@ func (meter *memoryMeter) Apply(ctx context.Context, zone string, changes []back
 	return meter.Backend.Apply(ctx, zone, changes)
 }
 
-func inUse() uint64 {
+func inUse() int64 {
 	runtime.GC()
+	runtime.GC() // the pools of earlier tests survive one collection
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
+	return int64(m.HeapAlloc)
 }
 
 const bulkyNames = 10_000

@@ -133,7 +133,7 @@ func TestMemoryOfALargeAdjust(t *testing.T) {
 	r := start(t, one())
 	r.SetPartSize(partSize)
 	before := inUse()
-	largest := uint64(0)
+	largest := int64(0)
 	responses := 0
 	request := func(yield func([]*endpoint.Endpoint, error) bool) {
 		for first := 0; first < names; first += partSize {
