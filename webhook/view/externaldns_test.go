@@ -344,6 +344,7 @@ func drawSetup(t *rapid.T) setup {
 func TestExternalDNSConverges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { checkConvergence(t, rt) }) // hides T.Deadline, which synctest forbids
+		time.Sleep(time.Minute)                                                           // until the cached listings of names have expired
 	})
 }
 
