@@ -211,7 +211,14 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			one := listen(t, "127.0.0.2", anyPort)
 			port := netip.MustParseAddrPort(one.Addr().String()).Port()
 			two := listen(t, "127.0.0.3", port)
-			targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
+			// Both addresses must fail between two checks, which is when this function runs. Otherwise the later one remains alone.
+			var targets *healthcheck.Targets
+			targets = healthcheck.New(slog.New(slog.DiscardHandler), func() {
+				if haveBothResponded := len(targets.State()["hub"]) == 2; haveBothResponded {
+					one.Close()
+					two.Close()
+				}
+			})
 			hub := policy.Target{
 				Static: []string{"127.0.0.2", "127.0.0.3"},
 				Check:  &policy.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 2},
@@ -219,10 +226,6 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
 				t.Fatal(err)
 			}
-			waitUntil(t, "both addresses have responded", func() bool { return len(targets.State()["hub"]) == 2 })
-
-			one.Close()
-			two.Close()
 			both := slices.Clone(hub.Static)
 			waitUntil(t, "the failure is reported", func() bool {
 				return len(targets.Notes()) == 1 && strings.Contains(targets.Notes()[0], "no address responds")
