@@ -69,8 +69,11 @@ func (s *suite) forgetWarnings() {
 // updateVolumes makes the kubelet update the configuration in the webhook's pods now, instead of within two minutes.
 func (s *suite) updateVolumes(namespace string) {
 	s.Helper()
-	s.kubectl("annotate", "pods", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "--overwrite",
-		"updated="+time.Now().Format(time.RFC3339Nano))
+	_, err := s.Kubectl(s.Context(), "annotate", "pods", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook",
+		"--overwrite", "updated="+time.Now().Format(time.RFC3339Nano))
+	if err != nil && !strings.Contains(err.Error(), "(NotFound)") { // a replaced pod can end meanwhile, and kubectl continues with the others
+		s.Fatal(err)
+	}
 }
 
 // ownedBy returns the value of an ownership record.

@@ -62,7 +62,7 @@ func TestUses(t *testing.T) {
 // would report the loss of its DNS service while a later test expects no warning.
 func (s *suite) stopWebhook(namespace string) {
 	s.kubectl("delete", "deployments", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "--cascade=foreground")
-	s.kubectl("delete", "events", "-A", "--field-selector=type=Warning,source=spokedns-webhook")
+	s.forgetWarnings()
 }
 
 func (s *suite) must(err error) {
