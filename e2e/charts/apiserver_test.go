@@ -345,11 +345,15 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 // applySourceCRDs applies the CRDs of the kinds that external-dns's sources read.
 func (s server) applySourceCRDs() {
 	s.Helper()
-	gatewayAPICRDs := func() (string, error) { return stack.GatewayAPICRDs("standard") } // the oldest API server rejects the other channel
-	var crds []string
-	for _, find := range []func() (string, error){
-		gatewayAPICRDs, stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs,
-	} {
+	// external-dns reads an experimental version of UDPRoutes, but the oldest API server rejects the Gateways of that channel.
+	standard, err := stack.GatewayAPICRDs("standard")
+	if err != nil {
+		s.Fatal(err)
+	}
+	crds, _ := filepath.Glob(filepath.Join(standard, "*.yaml")) // the pattern is valid
+	udpRoutes := slices.IndexFunc(crds, func(file string) bool { return strings.HasSuffix(file, "_udproutes.yaml") })
+	crds[udpRoutes] = filepath.Join(standard, "..", "experimental", filepath.Base(crds[udpRoutes]))
+	for _, find := range []func() (string, error){stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs} {
 		path, err := find()
 		if err != nil {
 			s.Fatal(err)
