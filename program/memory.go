@@ -12,8 +12,8 @@ import (
 
 // Frugal tunes the garbage collector to the container's memory limit until ctx ends. It does nothing if GOMEMLIMIT is set.
 //
-// The heap may use three quarters of the limit, or the given number of bytes if there is no limit. While more memory is in use, Frugal
-// raises the heap limit, so that the collector does not run permanently.
+// The heap may use 70 % of the limit, or the given number of bytes if there is no limit. While more memory is in use, Frugal raises the
+// heap limit, so that the collector does not run permanently.
 //
 // A burst of work leaves much unused memory, which the runtime would only collect after the next burst. Frugal returns that memory to the
 // system, but only after a few idle seconds, because the next burst has to request it again page by page.
@@ -57,7 +57,7 @@ func memoryLimit(minimum, containerLimit, live uint64) int64 {
 	if containerLimit == 0 {
 		return int64(max(minimum, needed))
 	}
-	preferred := max(containerLimit/4*3, needed)
+	preferred := max(containerLimit*7/10, needed)
 	ceiling := containerLimit / 16 * 15 // the rest is for the program file and the kernel
 	return int64(min(preferred, ceiling))
 }

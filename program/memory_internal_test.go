@@ -11,7 +11,7 @@ import (
 
 const mb = 1 << 20
 
-// The heap limit is 3/4 of the container's limit (granted), or a fixed minimum without one. It rises to 4/3 of the memory in use (live),
+// The heap limit is 7/10 of the container's limit (granted), or a fixed minimum without one. It rises to 4/3 of the memory in use (live),
 // but never above 15/16 of the container's limit.
 func TestMemoryLimit(t *testing.T) {
 	const withoutGrant = 280
@@ -20,12 +20,12 @@ func TestMemoryLimit(t *testing.T) {
 		{granted: 0, live: 100, want: withoutGrant},
 		{granted: 0, live: 300, want: 400},
 		{granted: 0, live: 3072, want: 4096},
-		{granted: 512, live: 0, want: 384},
-		{granted: 512, live: 200, want: 384},
+		{granted: 500, live: 0, want: 350},
+		{granted: 500, live: 200, want: 350},
 		{granted: 512, live: 300, want: 400},
 		{granted: 512, live: 500, want: 480},
-		{granted: 128, live: 10, want: 96},
-		{granted: 4096, live: 300, want: 3072},
+		{granted: 130, live: 10, want: 91},
+		{granted: 4000, live: 300, want: 2800},
 	} {
 		if got := memoryLimit(withoutGrant*mb, row.granted*mb, row.live*mb); got != int64(row.want*mb) {
 			t.Errorf("with %d MiB in use of %d the limit is %d MiB, want %d", row.live, row.granted, got/mb, row.want)
