@@ -71,7 +71,9 @@ type surveyInputs struct {
 func (s *Server) keepObjectEvents(ctx context.Context) {
 	var objects *events.Objects
 	var last surveyInputs
-	for progress := (events.Progress{}); sleep.For(ctx, max(progress.Pause, eventInterval)) == nil; {
+	var progress events.Progress
+	for pause := eventInterval; sleep.For(ctx, pause) == nil; {
+		pause = eventInterval
 		p := s.Current().Provider()
 		if p == nil || !s.leadership.mayWrite() {
 			objects = nil // the other leader creates Events meanwhile
@@ -93,6 +95,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			s.log.ErrorContext(ctx, "internal error", "error", err)
 		}
 		s.openEvents.Store(new(progress.Open))
+		pause = max(progress.Pause, eventInterval)
 	}
 }
 

@@ -18,7 +18,7 @@ const (
 	eventBurst      = 100
 
 	// The pause after a survey is surveyCostFactor times its duration, within these limits.
-	surveyCostFactor = 200
+	surveyCostFactor = 400
 	minPause         = 2 * time.Second
 	maxPause         = 15 * time.Second
 
