@@ -115,6 +115,10 @@ type ruling struct {
 	isLagging    bool // see policy.Detail.IsLagging
 }
 
+func (r *ruling) denies(object claim.Ref) bool {
+	return slices.ContainsFunc(r.denied, func(d Denial) bool { return d.Object == object })
+}
+
 // defense is a request for a name that an object in another namespace owns.
 type defense struct {
 	holder, requester claim.Ref

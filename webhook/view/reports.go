@@ -120,13 +120,24 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 func (r *reporter) addInViews(c *claim.Claim, host string) {
 	for _, v := range r.views.All {
 		if zone, _ := r.zoning.ZoneOf(v, host); zone != "" {
-			subject, why := r.subjectOf(c, v.In(zone), host)
-			if !r.isDenied(c, v, host) { // a denial applies to all views
-				subject.View = v.Name
-			}
-			r.add(c, host, subject, why)
+			r.addInZone(c, v.In(zone), host)
 		}
 	}
+}
+
+func (r *reporter) addInZone(c *claim.Claim, at zones.ViewZone, host string) {
+	key := r.hostHash(at.View.Name, host)
+	d, isDecided := r.decision(key)
+	if !isDecided {
+		d.ruling = &ruling{}
+	}
+	if d.denies(c.Ref) {
+		r.add(c, host, warningOf(report.Refused, report.Brief), "") // a denial applies to all views
+		return
+	}
+	subject, why := r.subjectOf(c, at, host, key, d)
+	subject.View = at.View.Name
+	r.add(c, host, subject, why)
 }
 
 // isLeaving reports whether a view still has records that were published for the object, and that external-dns no longer requests.
@@ -136,7 +147,7 @@ func (r *reporter) isLeaving(c *claim.Claim, host string) bool {
 
 func (r *reporter) isDenied(c *claim.Claim, v *zones.View, host string) bool {
 	d, isDecided := r.decisionForHost(v, host)
-	return isDecided && slices.ContainsFunc(d.denied, func(denial Denial) bool { return denial.Object == c.Ref })
+	return isDecided && d.denies(c.Ref)
 }
 
 func warningOf(reason report.Reason, patience report.Patience) report.Subject {
@@ -160,26 +171,18 @@ func subjectOfCause(cause finding.Finding) report.Subject {
 }
 
 // subjectOf returns the subject for a host of an object in a view, or the zero value if there is nothing to report.
-func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string) (_ report.Subject, why string) {
-	v, key := at.View, r.hostHash(at.View.Name, host)
+func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key uint64, d decision) (_ report.Subject, why string) {
+	v := at.View
 	exists := r.firstRecord(v, host) != nil
 	state, why := r.state(at, host, exists)
-	d, isDecided := r.decision(key)
-	if !isDecided {
-		d.ruling = &ruling{}
-	}
-	verdict := r.verdicts[key]
-
 	switch {
-	case r.isDenied(c, v, host):
-		return warningOf(report.Refused, report.Brief), ""
 	case state == Dropped && d.inNoView != "":
 		return warningOf(report.Doubtful, report.Brief), why
 	case state == Dropped && d.rule == policy.Implied: // a wildcard certificate is no request for a name
 		return report.Subject{}, ""
 	case state == Dropped, slices.Contains(d.dropped, c.Ref):
 		return r.subjectOfExclusion(c, host), ""
-	case exists && verdict.IsLeftOver():
+	case exists && r.verdicts[key].IsLeftOver():
 		return warningOf(report.StillPublished, report.Brief), why
 	case state == Failed:
 		return warningOf(report.Failed, report.Brief), why
