@@ -30,8 +30,8 @@ func (f *factSource) objects() claim.Facts {
 	return f.config.Claims.Snapshot()
 }
 
-// awaitsObjects reports whether the webhook watches objects, and has not read them yet.
-func (f *factSource) awaitsObjects() bool {
+// hasUnreadObjects reports whether the webhook watches objects, and has not read them yet.
+func (f *factSource) hasUnreadObjects() bool {
 	return f.config.Claims != nil && f.config.Claims.Synced() != nil
 }
 

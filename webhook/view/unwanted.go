@@ -18,7 +18,7 @@ import (
 
 // AwaitsObjects reports whether the webhook watches objects, and may lack some of them, or their latest changes.
 func (r *retainer) AwaitsObjects() bool {
-	return r.facts.awaitsObjects() || r.facts.interruption() != ""
+	return r.facts.hasUnreadObjects() || r.facts.interruption() != ""
 }
 
 // UnwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, or nil if no record may count as unwanted. The function gets this
@@ -58,7 +58,7 @@ func (r *retainer) UnwantedIn(
 		}
 
 		// What the watched objects show now.
-		if r.facts.objects() == nil || r.facts.awaitsObjects() {
+		if r.facts.objects() == nil || r.facts.hasUnreadObjects() {
 			return false
 		}
 		described := r.describeShared(v, host, records)
