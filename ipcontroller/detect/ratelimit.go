@@ -48,7 +48,11 @@ func (w *watch) jitter(d time.Duration) time.Duration {
 	if fivePercent <= 0 {
 		return d
 	}
-	return d - fivePercent + time.Duration(w.random.Int64N(int64(tenPercent)))
+	return d - fivePercent + w.randomBelow(tenPercent)
+}
+
+func (w *watch) randomBelow(limit time.Duration) time.Duration {
+	return time.Duration(w.random.Int64N(int64(limit)))
 }
 
 // backoff returns the delay before a round that had no quorum is retried. last is the previous delay.

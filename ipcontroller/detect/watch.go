@@ -229,7 +229,7 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		w.missed = 0
 		w.urgent = false
 		maxJitter := w.plan.Audit / 10
-		w.nextRound = now.Add(w.plan.Audit + time.Duration(w.random.Int64N(int64(maxJitter))))
+		w.nextRound = now.Add(w.plan.Audit + w.randomBelow(maxJitter))
 		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
