@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"time"
+	"weak"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
@@ -35,6 +36,10 @@ func (p *Provider) Survey(since time.Time) report.Survey {
 		Reports: r.all, Message: r.message, Records: r.records, Objects: k.facts, ListedAt: r.listedAt, IsDecided: k.hasSynchronized(),
 	}
 }
+
+// RecordsIdentity returns a comparable value that changes with the last listed records. Unlike the result of LastLabelled, it does not keep
+// them in memory. It exists for the Events of this module's webhook.
+func (p *Provider) RecordsIdentity() any { return weak.Make(p.LastLabelled().records) }
 
 // reporter sorts the names of each object by what its users should know. Only one goroutine may use it.
 type reporter struct {

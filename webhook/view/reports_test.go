@@ -3,15 +3,18 @@ package view_test
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -223,5 +226,26 @@ func TestAnIngressThatExternalDNSIgnoresIsNotSaidToLackAHost(t *testing.T) {
 		s.setObjects([]object{{claim: &claim.Claim{Ref: ref, Annotations: map[string]string{prefix + "controller": "none"}}}})
 		runSpokes(time.Minute, s)
 		s.expectReports(time.Now(), "shop NameDoubtful the annotation "+prefix+`controller is "none": external-dns ignores the object`)
+	})
+}
+
+func TestTheIdentityOfRecordsChangesWithThemAndDoesNotKeepThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		s.request("shop public www 10.0.0.1")
+		before := s.rig.RecordsIdentity()
+		runSpokes(time.Minute, s)
+		if s.rig.RecordsIdentity() != before {
+			t.Error("the identity has changed without the records")
+		}
+
+		s.request("shop public www 10.0.0.2")
+		if s.rig.RecordsIdentity() == before {
+			t.Error("the records have changed without their identity")
+		}
+		runtime.GC()
+		if records, isWeak := before.(weak.Pointer[zones.Records]); !isWeak || records.Value() != nil {
+			t.Error("the replaced records are still in memory")
+		}
 	})
 }

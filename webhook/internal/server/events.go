@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"time"
+	"weak"
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
@@ -58,10 +59,11 @@ func (s *Server) createPodEvent(ctx context.Context, event events.Event) {
 	}()
 }
 
-// surveyInputs differ between two moments if the states of names may.
+// surveyInputs differ between two moments if the states of names may. They are kept until the next survey, so they must not keep
+// replaced records in memory.
 type surveyInputs struct {
-	provider      *view.Provider
-	records       view.Labelled
+	provider      weak.Pointer[view.Provider]
+	records       any
 	objectChanges uint64
 	externalDNSAt time.Time
 	isStopped     bool // outages begin and end without a request of external-dns
@@ -79,7 +81,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			objects = nil // the other leader creates Events meanwhile
 			continue
 		}
-		inputs := surveyInputs{p, p.LastLabelled(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
+		inputs := surveyInputs{weak.Make(p), p.RecordsIdentity(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
 		if p.Settled() { // further synchronizations have the same result, so surveys are only needed to repeat Events
 			inputs.externalDNSAt = inputs.externalDNSAt.Truncate(time.Minute)
 		}
