@@ -86,6 +86,18 @@ func (r *row) noteLimit(limit, ours cell) {
 	r.notes = append(r.notes, fmt.Sprintf("%.2f × the limit", ours.samples.median().Seconds()/limit.samples.median().Seconds()))
 }
 
+// lastRelease is the name of that contender.
+const lastRelease = "the last release"
+
+// compareWithLastRelease makes the times of the last release the bound, and only notes the ratio to the limit. It is for limits whose
+// distance from ours depends on the processor.
+func (r *row) compareWithLastRelease(times samples, limit cell) {
+	ours, last := r.ours[0], timeCell(lastRelease, times)
+	r.notes = append(r.notes, last.String())
+	r.noteLimit(limit, ours)
+	r.targetMaxRatio(1.2, last, ours)
+}
+
 // String returns the text, or the median with the range: "147 ms (144 ms–167 ms)".
 func (c cell) String() string {
 	value := c.text

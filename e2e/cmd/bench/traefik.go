@@ -49,7 +49,11 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 		peers: []cell{textCell("", "only if each annotation is changed")},
 	}
 
-	createdTimes, followedTimes, err := b.measureTraefik(ctx, c, nameServer)
+	createdTimes, followedTimes, err := b.measureTraefik(ctx, c, c.webhook, nameServer)
+	if err != nil {
+		return nil, err
+	}
+	lastReleaseTimes, err := b.ingressRoutesOfLastRelease(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -68,18 +72,18 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	followed.limits = []cell{timeCell("a plain update", update)}
 	followed.ours = []cell{timeCell("", followedTimes)}
 	created.reason = "The limit does not include the requests to the API server and to BIND."
-	created.targetMaxRatio(1.3, created.limits[0], created.ours[0])
+	created.compareWithLastRelease(lastReleaseTimes, created.limits[0])
 	followed.targetWithin(time.Second, followed.ours[0])
 	return []row{created, followed}, nil
 }
 
 // measureTraefik runs the webhook and external-dns with the settings of the chart. It changes the address, and then adds IngressRoutes.
-func (b *bench) measureTraefik(ctx context.Context, c *cluster, nameServer string) (created, followed samples, err error) {
+func (b *bench) measureTraefik(ctx context.Context, c *cluster, program, nameServer string) (created, followed samples, err error) {
 	if err := c.setLoadBalancer(ctx, loadBalancerAddress(0)); err != nil {
 		return nil, nil, err
 	}
 	p, err := b.startPod(ctx, c,
-		stack.WebhookConfig{ConfigYAML: traefikConfig(nameServer), Patient: true},
+		stack.WebhookConfig{Program: program, ConfigYAML: traefikConfig(nameServer), Patient: true},
 		stack.ExternalDNSConfig{Sources: []string{"traefik-proxy"}})
 	if err != nil {
 		return nil, nil, err
@@ -90,11 +94,26 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, nameServer strin
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
-	created, err = c.ingressRouteLatency(ctx, nameServer, b.latencySamples())
+	const factor = 5 // with the usual number of samples, the median varies by a quarter
+	created, err = c.ingressRouteLatency(ctx, nameServer, factor*b.latencySamples())
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
 	return created, followed, nil
+}
+
+// ingressRoutesOfLastRelease measures new IngressRoutes with the last release, in an empty zone.
+func (b *bench) ingressRoutesOfLastRelease(ctx context.Context, c *cluster) (samples, error) {
+	program, err := b.buildLastRelease(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nameServer, err := b.startZones(ctx, zoneFile{name: appsZone})
+	if err != nil {
+		return nil, err
+	}
+	created, _, err := b.measureTraefik(ctx, c, program, nameServer)
+	return created, err
 }
 
 // externalDNSPartOfRoutes measures how long external-dns itself takes to request the records of a new IngressRoute.
@@ -117,12 +136,12 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 }
 
 // ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it.
-// Random pauses spread the changes over the intervals of the programs.
+// Its pauses are like those of latency.
 func (c *cluster) ingressRouteLatency(ctx context.Context, nameServer string, times int) (samples, error) {
 	currentAddress := loadBalancerAddress(wanChanges) // the last one that changeAddress has written
 	var all samples
-	for range times {
-		if err := sleep.For(ctx, rand.N(3*time.Second)); err != nil {
+	for _, i := range rand.Perm(times) {
+		if err := sleep.For(ctx, spreadPause(i, times, 3*time.Second)); err != nil {
 			return nil, err
 		}
 		host := c.host(c.hostCount)

@@ -71,7 +71,6 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns i
 	if last.program, err = b.buildLastRelease(ctx); err != nil {
 		return first, added, err
 	}
-	const lastRelease = "the last release"
 	namesPerTurn := b.latencySamples() / turns
 	var ownPart samples
 	timings, err := b.takeTurns(ctx, first.work, turns,
@@ -89,16 +88,12 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns i
 	first.limits = []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}
 	first.ours = []cell{timeCell("", timings["spokedns"]), timeCell("plus external-dns's start", ours.starts)}
 	first.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
-	first.notes = []string{timeCell(lastRelease, timings[lastRelease]).String()}
-	// The distances from these limits depend on the processor, so the last release is the bound.
-	first.noteLimit(sumOf(first.limits), first.ours[0])
-	first.targetMaxRatio(1.2, timeCell(lastRelease, timings[lastRelease]), first.ours[0])
+	first.compareWithLastRelease(timings[lastRelease], sumOf(first.limits))
 
 	added.limits, added.ours = []cell{timeCell("external-dns's own part", ownPart)}, []cell{timeCell("", ours.added.times)}
 	added.reason = "The webhook decides all names again in each sync."
-	added.notes = []string{fmt.Sprintf("%s, %.2f × external-dns's CPU time", timeCell(lastRelease, last.added.times), last.added.cpuRatio())}
-	added.noteLimit(added.limits[0], added.ours[0])
-	added.targetMaxRatio(1.2, timeCell(lastRelease, last.added.times), added.ours[0])
+	added.compareWithLastRelease(last.added.times, added.limits[0])
+	added.notes = append(added.notes, fmt.Sprintf("%s needs %.2f × external-dns's CPU time", lastRelease, last.added.cpuRatio()))
 	cpu, maxCPU := ours.added.cpuRatio(), 1.2*last.added.cpuRatio()
 	added.addTarget(cpu <= maxCPU, fmt.Sprintf("%.2f ×", cpu), "≤ %.2f × external-dns's CPU time", maxCPU)
 	return first, added, nil
