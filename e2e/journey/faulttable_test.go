@@ -65,14 +65,16 @@ func (in *installation) goThrough(f fault, l layout) {
 	if got := in.addresses("cart"); len(got) > 0 {
 		in.Fatalf("the fault does not stop changes: cart has %q", got)
 	}
+	affectsStandby := l == withStandby && f.reason == "ObjectsUnreadable" // its local view needs the objects, too
+	if affectsStandby {
+		in.awaitEventOn("b", f.reason, f.cause)
+	}
 
 	in.end()
 	after := in.awaitHealth(alerts, "cart")
 	in.awaitEventOn("a", "ProblemEnded")
 	in.checkAlertsFollowTheFault(alerts, f, before, during, after)
-	if l == withStandby && f.reason == "ObjectsUnreadable" { // its local view needs the objects, too
-		in.awaitEventOn("b", f.reason, f.cause)
-	} else if events := in.eventsOn("b"); len(events) > 0 {
+	if events := in.eventsOn("b"); len(events) > 0 && !affectsStandby {
 		in.Errorf("the standby has an Event: %s", events[0].Message)
 	}
 }
