@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
@@ -70,7 +71,8 @@ func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	service, _ := c.Handler.(*route53test.Server)
 
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
+		// The jitter decides how many retries fall into the five minutes.
+		ctx, cancel := context.WithCancel(sleep.WithSeed(t.Context(), t.Name()))
 		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 		defer cancel()
 
