@@ -103,8 +103,8 @@ func exceptions() []exception {
 		{"former objects", []property{noLeak, truthful}, (*run).hasAddressOfChangedService},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 
-		// filtered object: For a minute, another external-dns may request its record, so a name with other records is still reported as
-		// published. If externalDNSFilters lacks the filter, see the limits in docs/reference/rules.md.
+		// filtered object: For a minute, another external-dns may request its record, so its name can still be reported as published. If
+		// externalDNSFilters lacks the filter, see the limits in docs/reference/rules.md.
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
 		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
 
@@ -456,7 +456,8 @@ func (r *run) mayBeJustFiltered(at name) bool {
 	for i := 1; i <= r.now; i++ {
 		m, before := r.moments[i], r.moments[i-1]
 		isRecentPut := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
-		mayStayPublished := len(m.requesting(at.host)) > 1 || in.FiltersUnknown
+		mayBeTurnOfOther := r.elapsed()-m.start < r.reactionTime()+in.MaxWait // only a second synchronization shows that there is none
+		mayStayPublished := mayBeTurnOfOther || len(m.requesting(at.host)) > 1 || in.FiltersUnknown
 		if isRecentPut && mayStayPublished && slices.ContainsFunc(before.requesting(at.host), m.Put.changesFilteredFieldsOf) {
 			return true
 		}
@@ -636,12 +637,15 @@ func (r *run) hasAliasConflict(at name) bool {
 	existing := r.recordsInZone(at)
 	lacksAddress := m.actual.states[at].State == view.Published && !m.actual.records[at].hasAddress() // external-dns discards the CNAME
 	return requestsText && len(existing) > 0 &&
-		(slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME) || lacksAddress && m.rewritesToHostName(at))
+		(slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME) || lacksAddress && m.pointsToHostName(at))
 }
 
-// rewritesToHostName reports whether the rule that decides about a name has a host name as its target.
-func (m moment) rewritesToHostName(at name) bool {
+// pointsToHostName reports whether an object of a name, or the rule that decides about it, has a host name as its target.
+func (m moment) pointsToHostName(at name) bool {
 	isHostName := func(value string) bool { return net.ParseIP(value) == nil }
+	if slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return slices.ContainsFunc(o.Addresses, isHostName) }) {
+		return true
+	}
 	return slices.ContainsFunc(m.config.Views, func(v viewSettings) bool {
 		number := m.actual.states[at].Rule
 		hasRule := v.Server == at.server && number > 0 && number <= len(v.Rules)

@@ -73,6 +73,11 @@ func (o object) annotated(name, value string) object {
 	return o
 }
 
+func (o object) labelled(name, value string) object {
+	o.Labels = map[string]string{name: value}
+	return o
+}
+
 // excluded marks an object as one that the Exclusion of its history keeps out of DNS.
 func (o object) excluded() object {
 	o.Excluded, o.Labels = true, map[string]string{excludedLabel: "true"}
@@ -328,6 +333,17 @@ func objectHistories() map[string]*history {
 			reloads(time.Minute, func(c *configuration) {
 				c.Views[0].Rules, c.Targets["hub"] = []policy.Rule{toHub()}, policy.Target{Static: []string{"hub.example.net"}}
 			}),
+
+		"an address beside a TXT record is not replaced by the host name of another object": withoutRules().
+			withSources("crd").
+			withObjects(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"lb.example.net"}, Text: "text"},
+				ingress("o2", www, "10.1.0.2").ofKind("crd")).
+			then(step{Delete: "o2"}),
+
+		"a name counts as published until the second synchronization after its object is filtered out": withoutRules().
+			where(func(h *history) { h.Installation.LabelFilter, h.Installation.MaxWait = "tier!=back", 10*time.Second }).
+			withObjects(ingress("o1", www, "10.1.0.1")).
+			then(step{Put: new(ingress("o1", www, "10.1.0.1").labelled("tier", "back")), Wait: time.Millisecond}),
 
 		"a name stays after an edit of NAT that only maps the addresses of nodes": withRules(toHub()).
 			withSources("service").
