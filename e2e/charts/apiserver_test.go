@@ -2,6 +2,7 @@ package charts_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -346,13 +347,14 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 func (s server) applySourceCRDs() {
 	s.Helper()
 	// external-dns reads an experimental version of UDPRoutes, but the oldest API server rejects the Gateways of that channel.
-	standard, err := stack.GatewayAPICRDs("standard")
-	if err != nil {
+	standard, standardErr := stack.GatewayAPICRDs("standard")
+	experimental, experimentalErr := stack.GatewayAPICRDs("experimental")
+	if err := cmp.Or(standardErr, experimentalErr); err != nil {
 		s.Fatal(err)
 	}
 	crds, _ := filepath.Glob(filepath.Join(standard, "*.yaml")) // the pattern is valid
 	udpRoutes := slices.IndexFunc(crds, func(file string) bool { return strings.HasSuffix(file, "_udproutes.yaml") })
-	crds[udpRoutes] = filepath.Join(standard, "..", "experimental", filepath.Base(crds[udpRoutes]))
+	crds[udpRoutes] = filepath.Join(experimental, filepath.Base(crds[udpRoutes]))
 	for _, find := range []func() (string, error){stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs} {
 		path, err := find()
 		if err != nil {
