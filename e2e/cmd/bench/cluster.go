@@ -188,13 +188,18 @@ func (c *cluster) nextHost() int {
 	return c.hostCount - 1
 }
 
-// newNames measures one new name after the other, with pauses like those of latency.
-func (c *cluster) newNames(ctx context.Context, nameServer string, times int) (all samples, _ error) {
+// newNames measures one new name after the other.
+func (c *cluster) newNames(ctx context.Context, nameServer string, times int) (samples, error) {
+	return afterPauses(ctx, times, func() (time.Duration, error) { return c.timeNewName(ctx, nameServer, c.nextHost()) })
+}
+
+// afterPauses repeats a measurement, with pauses like those of latency.
+func afterPauses(ctx context.Context, times int, measure func() (time.Duration, error)) (all samples, _ error) {
 	for _, i := range rand.Perm(times) {
 		if err := sleep.For(ctx, spreadPause(i, times, 3*time.Second)); err != nil {
 			return nil, err
 		}
-		took, err := c.timeNewName(ctx, nameServer, c.nextHost())
+		took, err := measure()
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -13,7 +12,6 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/spokedns/spokedns/e2e/stack"
-	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // traefikConfig returns a configuration that publishes the address of Traefik's Service for every name.
@@ -102,7 +100,8 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, program, nameSer
 	return created, followed, nil
 }
 
-// ingressRoutesOfLastRelease measures new IngressRoutes with the last release, in an empty zone.
+// ingressRoutesOfLastRelease measures new IngressRoutes with the last release, in an empty zone. The address changes come first here, too,
+// so that both programs have done the same work.
 func (b *bench) ingressRoutesOfLastRelease(ctx context.Context, c *cluster) (samples, error) {
 	program, err := b.buildLastRelease(ctx)
 	if err != nil {
@@ -128,31 +127,23 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 		return nil, err
 	}
 	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", b.latencySamples(), func() error {
-		host := c.host(c.hostCount)
-		c.hostCount++
-		return c.createIngressRoute(ctx, host)
+		return c.createIngressRoute(ctx, c.host(c.nextHost()))
 	})
 	return added, err
 }
 
 // ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it.
-// Its pauses are like those of latency.
 func (c *cluster) ingressRouteLatency(ctx context.Context, nameServer string, times int) (samples, error) {
 	currentAddress := loadBalancerAddress(wanChanges) // the last one that changeAddress has written
-	var all samples
-	for _, i := range rand.Perm(times) {
-		if err := sleep.For(ctx, spreadPause(i, times, 3*time.Second)); err != nil {
-			return nil, err
-		}
-		host := c.host(c.hostCount)
-		c.hostCount++
-		change := func() error { return c.createIngressRoute(ctx, host) }
-		await := func() error { return awaitAddress(ctx, nameServer, host, currentAddress) }
-		if err := all.add(change, await); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+	return afterPauses(ctx, times, func() (time.Duration, error) {
+		host := c.host(c.nextHost())
+		return elapsed(func() error {
+			if err := c.createIngressRoute(ctx, host); err != nil {
+				return err
+			}
+			return awaitAddress(ctx, nameServer, host, currentAddress)
+		})
+	})
 }
 
 func (c *cluster) ingressRoutes() dynamic.ResourceInterface {
