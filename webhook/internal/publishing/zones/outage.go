@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -77,15 +78,22 @@ func (o *outages) noteResult(ctx context.Context, log *slog.Logger, zone ViewZon
 	}
 	for _, server := range slices.Sorted(maps.Keys(down)) {
 		previous, known := o.current[server]
-		// A server that restarts with an invalid certificate first does not respond at all. The certificate then replaces that reason.
-		hasNewReason := tlserror.Is(down[server]) && !tlserror.Is(previous.why)
-		if !known || hasNewReason {
+		if !known || namesCause(down[server]) { // the first error is often only that of an interrupted request
 			o.current[server] = outage{since: cmp.Or(previous.since, now), why: down[server]}
+		}
+		// An invalid certificate is logged, too, because that outage does not end by itself.
+		if !known || tlserror.Is(down[server]) && !tlserror.Is(previous.why) {
 			log.WarnContext(ctx, "DNS server unreachable: its zones keep their records until it responds, and all other zones continue",
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
 	}
 	o.results[zone] = result{unreachable: slices.Sorted(maps.Keys(down)), time: now}
+}
+
+// namesCause reports whether an error says more than that a server has not responded in time.
+func namesCause(err error) bool {
+	network, isNetwork := errors.AsType[net.Error](err)
+	return !isNetwork || !network.Timeout() || tlserror.Is(err)
 }
 
 // noteListing records why a zone could not be listed although its servers respond, or that it could be.

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
+	"os"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -96,6 +99,33 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTheReasonOfAnOutageIsItsLastCause(t *testing.T) {
+	timeout := &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}
+	for name, tt := range map[string]struct {
+		errs []error
+		want error
+	}{
+		"a server stops during a request": {[]error{syscall.ECONNRESET, syscall.ECONNREFUSED}, syscall.ECONNREFUSED},
+		"its host returns without it":     {[]error{timeout, syscall.EHOSTUNREACH, syscall.ECONNREFUSED}, syscall.ECONNREFUSED},
+		"timeouts explain nothing":        {[]error{syscall.EHOSTUNREACH, timeout, context.DeadlineExceeded}, syscall.EHOSTUNREACH},
+		"there are only timeouts":         {[]error{timeout, context.DeadlineExceeded}, timeout},
+	} {
+		var o outages
+		var log bytes.Buffer
+		zone := (&View{}).In("example.org")
+		for second, cause := range tt.errs {
+			err := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s1", Err: cause}}
+			o.note(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), zone, err, time.Unix(int64(second), 0))
+		}
+		if since, why := o.reasonFor(zone); !strings.HasSuffix(since, Stamp(time.Unix(0, 0))) || why != tt.want.Error() {
+			t.Errorf("%s: the zone is %s: %s; want %v since the first error", name, since, why, tt.want)
+		}
+		if strings.Count(log.String(), "\n") != 1 {
+			t.Errorf("%s: want one line in the log:\n%s", name, &log)
+		}
+	}
 }
 
 // flakyBackend is a backend that counts requests, and is unreachable for example.net while fails is set.
