@@ -440,6 +440,7 @@ func TestListMergesTheRecordsOfSeveralServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer b.Close()
 	sets, err := b.List(t.Context(), zone)
 	if err != nil {
 		t.Fatal(err)
