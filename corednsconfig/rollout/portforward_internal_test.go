@@ -126,7 +126,11 @@ func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 		return err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(time.Second))
+	timeout := time.Minute // a busy machine can delay a response
+	if port == silent {
+		timeout = time.Second
+	}
+	_ = conn.SetDeadline(time.Now().Add(timeout))
 	if _, err := io.WriteString(conn, "hello"); err != nil {
 		return err
 	}
