@@ -275,10 +275,11 @@ procedures: tools packages ## Run the commands of the runbooks in a real cluster
 demos: ## Run the demos with real servers once
 	@status=0; for demo in REAL WAN ZONES; do $(MAKE) demo ONCE=1 $$demo=1 || status=$$?; done; exit $$status
 
+PROMISED := ipcontroller/wanip corednsconfig/api/v1alpha1 zonecontroller/api/v1alpha1
 .PHONY: check-api
-check-api: .tools/apidiff ## Check that the exported Go API is compatible with the last release
+check-api: .tools/apidiff ## Check that the three Go packages for users are compatible with the last release
 	$(call heading,exported API)
-	@GOGC=400 e2e/scripts/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/release/dist/last.go)"
+	@GOGC=400 e2e/scripts/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/release/dist/last.go)" $(PROMISED)
 
 .PHONY: check
 check: export GOGC := 300

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   podSelector:
@@ -32,7 +32,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 ---
 apiVersion: v1
@@ -43,7 +43,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 data:
   config.yaml: |
@@ -108,7 +108,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch]}
@@ -123,7 +123,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch]}
@@ -139,7 +139,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook"}
 subjects:
@@ -152,7 +152,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook:external-dns"}
 subjects:
@@ -167,7 +167,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
@@ -182,7 +182,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
@@ -195,7 +195,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-lease}
 subjects:
@@ -209,7 +209,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-events}
 subjects:
@@ -224,7 +224,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   clusterIP: None
@@ -243,7 +243,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/part-of: spokedns
   annotations:
     dns.spokedns.io/only-prefix: "external-dns.alpha.kubernetes.io/"
@@ -260,7 +260,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-webhook
         app.kubernetes.io/instance: spokedns
-        app.kubernetes.io/version: "0.8.0"
+        app.kubernetes.io/version: "0.9.0"
         app.kubernetes.io/part-of: spokedns
         istio.io/dataplane-mode: none
         sidecar.istio.io/inject: "false"
@@ -282,7 +282,7 @@ spec:
         # A sidecar: it starts before external-dns, and stops after it.
         - name: webhook
           restartPolicy: Always
-          image: spokedns/webhook:0.8.0
+          image: spokedns/webhook:0.9.0
           imagePullPolicy: IfNotPresent
           args:
             - --config=/etc/spokedns/config.yaml
