@@ -7,7 +7,7 @@ webhook:
   config:
     log: {format: json}
     rails: {maxDeleteShare: 0.3, maxDeleteMin: 10}
-    names: {exclusive: true, knownClasses: true}
+    names: {knownClasses: true}
   externalDNS: {logFormat: json}
   webhook: {pagesListen: "127.0.0.1:7981"}
   priorityClassName: system-cluster-critical

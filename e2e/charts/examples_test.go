@@ -45,7 +45,7 @@ func expectedAnswers() map[string]example {
 		"bind-on-premises": {want: views{"public": publicAt(hub + ", AAAA 2001:db8::10")}},
 		"changing-address": {zone: "home.example.org", want: views{"public": publicAt(site)}},
 		"duckdns":          {},
-		"dynamic-dns":      {want: views{"default": everythingAt(site).with(answers{"home": site})}},
+		"dynamic-dns":      {want: views{"default": everythingAt(site).without("payroll").with(answers{"home": site})}},
 		"home-lab":         {want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/adguard": {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/pihole":  {want: views{"internal": ownAddresses()}},
@@ -132,9 +132,10 @@ func (a answers) without(names ...string) answers {
 	return a
 }
 
-func TestEveryExampleHasExpectedAnswers(t *testing.T) {
+// exampleNames returns the values files in charts/spokedns/examples, without their extension.
+func exampleNames(t *testing.T) (files []string) {
+	t.Helper()
 	dir := os.DirFS(filepath.Join(stack.Root(), "charts", "spokedns", "examples"))
-	var files []string
 	err := fs.WalkDir(dir, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -149,7 +150,11 @@ func TestEveryExampleHasExpectedAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Sort(files)
-	if diff := gocmp.Diff(files, slices.Sorted(maps.Keys(expectedAnswers()))); diff != "" {
+	return files
+}
+
+func TestEveryExampleHasExpectedAnswers(t *testing.T) {
+	if diff := gocmp.Diff(exampleNames(t), slices.Sorted(maps.Keys(expectedAnswers()))); diff != "" {
 		t.Errorf("each example must have a row in expectedAnswers (-files +rows):\n%s", diff)
 	}
 }
@@ -197,9 +202,21 @@ var listOfViews = regexp.MustCompile(`\bviews:(?:\s|#.*)*[-\[]`)
 // plannedAnswers returns what a rendered release publishes for the objects, which are moved to the zone.
 func plannedAnswers(t *testing.T, rendered, zone string) views {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "plan", "--like="+yamlFile(t, rendered), "--file=-", "--output=json")
+	all, warnings := planAnswers(t, zone, objectsIn(parsed(t, rendered), "examples", zone), "--like="+yamlFile(t, rendered))
+	for _, warning := range warnings {
+		if strings.Contains(warning, "views[") {
+			t.Errorf("a warning about the configuration: %s", warning)
+		}
+	}
+	return all
+}
+
+// planAnswers returns the answers after a plan of manifests, and its warnings.
+func planAnswers(t *testing.T, zone, manifests string, flags ...string) (_ views, warnings []string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), stack.WebhookProgram(t), append([]string{"plan", "--file=-", "--output=json"}, flags...)...)
 	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stderr = strings.NewReader(objectsIn(parsed(t, rendered), "examples", zone)), &stderr
+	cmd.Stdin, cmd.Stderr = strings.NewReader(manifests), &stderr
 	out, _ := cmd.Output() // a plan with changes has exit status 2
 	var plan struct {
 		Warnings []string
@@ -217,12 +234,6 @@ func plannedAnswers(t *testing.T, rendered, zone string) views {
 	if err := json.Unmarshal(out, &plan); err != nil {
 		t.Fatalf("exit status %d, %v:\n%s%s", cmd.ProcessState.ExitCode(), err, out, &stderr)
 	}
-	for _, warning := range plan.Warnings {
-		if strings.Contains(warning, "views[") {
-			t.Errorf("a warning about the configuration: %s", warning)
-		}
-	}
-
 	all := views{}
 	for _, v := range plan.Views {
 		all[v.Name] = answers{}
@@ -237,5 +248,5 @@ func plannedAnswers(t *testing.T, rendered, zone string) views {
 			}
 		}
 	}
-	return all
+	return all, plan.Warnings
 }

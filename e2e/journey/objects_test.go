@@ -26,9 +26,9 @@ const (
 
 // ingress is an Ingress with one rule per host.
 type ingress struct {
-	name, class string
-	hosts, at   []string
-	annotations map[string]string
+	name, class         string
+	hosts, at           []string
+	labels, annotations map[string]string
 }
 
 func (i ingress) object(s *site) runtime.Object {
@@ -36,6 +36,7 @@ func (i ingress) object(s *site) runtime.Object {
 		TypeMeta:   metav1.TypeMeta{APIVersion: "networking.k8s.io/v1", Kind: "Ingress"},
 		ObjectMeta: s.meta(i.name, i.annotations),
 	}
+	o.Labels = i.labels
 	if i.class != "" {
 		o.Spec.IngressClassName = &i.class
 	}

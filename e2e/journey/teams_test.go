@@ -110,7 +110,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
 	public, internal := bind(s), coreDNS(s)
-	s.startForTeams("{exclusive: true}")
+	s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
 
 	// Team b has the oldest Ingress, but team a is the first to request www.
@@ -159,12 +159,39 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	s.checkRunning()
 }
 
+// Neither a second team with the same answer nor a solver of cert-manager changes a name, or causes a warning.
+func TestASharedHostAndASolverAreQuiet(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	public, internal := bind(s), coreDNS(s)
+	s.startForTeamsWithRules("{}", "- {match: {ingressClasses: [nginx]}, action: rewrite, target: hub}\n- action: drop", "- action: keep")
+	a, b := s.team("a"), s.team("b")
+	a.create(
+		ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}},
+		ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}},
+	)
+	public.answers("www", "A", hub4)
+	internal.answers("admin", "A", "10.1.0.11")
+
+	b.create(ingress{name: "paths", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
+	a.create(ingress{
+		name: "solver", class: "nginx", hosts: []string{"admin", "new"}, at: []string{"10.1.0.10"},
+		labels: map[string]string{"acme.cert-manager.io/http01-solver": "true"},
+	})
+	public.answers("new", "A", hub4) // only the solver requests it
+	s.settle()
+	public.checkNoRecords("admin", "A")
+	internal.answersNow("admin", "A", "10.1.0.11")
+	internal.answersNow("www", "A", "10.1.0.10")
+	s.checkRunning()
+}
+
 // A team that publishes _acme-challenge.www can get a certificate for www.
 func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
 	dns := bind(s)
-	s.startForTeams("{exclusive: true}")
+	s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
 	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www", "own"}, at: []string{"10.1.0.10"}})
 	dns.answers("www", "A", hub4)
@@ -241,7 +268,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
 	dns := bind(s)
-	s.startForTeams("{exclusive: true}")
+	s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
 	var many []string
 	for i := range 1000 {
@@ -269,7 +296,7 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
 	dns := bind(s)
-	s.startForTeams("{exclusive: true}")
+	s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
 	b.create(dnsEndpoint{name: "early", records: []*endpoint.Endpoint{
 		{DNSName: "_owner-a.later", RecordType: "CNAME", Targets: endpoint.Targets{"elsewhere.example.net"}},
@@ -288,7 +315,7 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
-	s.startForTeamsWithRules("{exclusive: true}",
+	s.startForTeamsWithRules("{}",
 		"- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")
 

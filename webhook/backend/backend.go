@@ -186,6 +186,18 @@ type Answer struct {
 	Err    error   // why RRsets is empty or incomplete
 }
 
+// Audience is implemented by backends whose service has both public and private zones.
+type Audience interface {
+	// IsPublic reports whether a zone was public when it was last listed. It makes no request.
+	IsPublic(zone string) bool
+}
+
+// IsPublic reports whether a backend has shown that a zone is on the Internet.
+func IsPublic(b Backend, zone string) bool {
+	audience, ok := b.(Audience)
+	return ok && audience.IsPublic(zone)
+}
+
 // Inspector is implemented by backends that can find out how a service hosts a zone.
 type Inspector interface {
 	// Inspect returns how the zone is hosted. With an error, it returns what it has found out so far.

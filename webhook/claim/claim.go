@@ -148,6 +148,12 @@ type Claim struct {
 	InheritsHosts bool
 	// IsCatchAll is true for an object that has a backend for the hosts that it inherits, or for those in OnlyInTLS.
 	IsCatchAll bool
+	// IsSolver is true for an object that cert-manager has created to answer an HTTP-01 challenge.
+	IsSolver bool
+	// IsInternal is true for a Service that is not meant to be reached from outside its network. InternalHosts are the Hosts of any other
+	// Service for which that is true, sorted. See IsInternalHost.
+	IsInternal    bool
+	InternalHosts []string
 	// IsTerminating is true for an object that was deleted, and waits for its finalizers. It no longer requests the hosts for which it
 	// is known to have no address. They are in SpecHosts.
 	IsTerminating bool
@@ -240,6 +246,16 @@ func (c *Claim) Names(host string) bool {
 // for which it has no backend.
 func (c *Claim) ImpliesWildcard(host string) bool {
 	return strings.HasPrefix(host, "*.") && !c.IsCatchAll && (c.InheritsHosts && c.Names(host) || slices.Contains(c.OnlyInTLS, host))
+}
+
+// Implies reports whether the object has the host without serving it: from a certificate or a listener, or as the solver of a challenge.
+func (c *Claim) Implies(host string) bool {
+	return c.IsSolver || c.ImpliesWildcard(host) || !c.IsCatchAll && slices.Contains(c.OnlyInTLS, host)
+}
+
+// IsInternalHost reports whether the object is a Service that only has the host for clients in its own network.
+func (c *Claim) IsInternalHost(host string) bool {
+	return c.IsInternal || slices.Contains(c.InternalHosts, host)
 }
 
 // Requests reports whether the object requests the host, even if it is a Route that no Gateway accepts now.

@@ -14,20 +14,56 @@ type publicZones interface{ HasOnlyPublicZones() bool }
 // privateZones is implemented by the settings of a service that has both public and private zones.
 type privateZones interface{ HasOnlyPrivateZones() bool }
 
-// PrivateAddressAdvice returns what users can do about private addresses in a view whose zones are probably public. It returns "" for other
-// views, and for those that say which addresses they may have.
-func (f *File) PrivateAddressAdvice(v View) string {
+// isPublic reports whether the settings show that all zones of the view are on the Internet.
+func (v View) isPublic() bool {
 	public, canBePublic := v.Backend.Settings.(publicZones)
+	return canBePublic && public.HasOnlyPublicZones()
+}
+
+func (v View) hasOnlyPrivateZones() bool {
 	private, hasBothKinds := v.Backend.Settings.(privateZones)
+	return hasBothKinds && private.HasOnlyPrivateZones()
+}
+
+// mayBePublic reports whether the service of the view has public and private zones, and the settings allow public ones.
+func (v View) mayBePublic() bool {
+	_, hasBothKinds := v.Backend.Settings.(privateZones)
+	return hasBothKinds && !v.hasOnlyPrivateZones()
+}
+
+// restrictPublicViews keeps private addresses out of the views that are known to be public, unless the user has asked for them.
+func (f *File) restrictPublicViews() {
+	for i, v := range f.Views {
+		if v.isPublic() && f.leavesAddressesOpen(v) {
+			f.Views[i].Addresses = policy.OnlyPublic()
+		}
+	}
+}
+
+// leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. A view asks for them if it
+// rewrites all names to a fixed address, except those of some ingress classes, as the short form does with customIP.
+func (f *File) leavesAddressesOpen(v View) bool {
+	exemptsClass := func(r policy.Rule) bool { return r.Action == policy.Keep && len(r.Match.IngressClasses) > 0 }
+	if !slices.ContainsFunc(v.Rules, exemptsClass) {
+		return v.Addresses == nil
+	}
+	last := v.Rules[len(v.Rules)-1]
+	rewritesAllOthers := last.Match.MatchesEverything() && len(f.Targets[last.Target].Static) > 0
+	return v.Addresses == nil && !rewritesAllOthers
+}
+
+// PrivateAddressAdvice returns what users can do about private addresses in a view whose zones are probably public, and that may get such
+// addresses without its setting addresses. It returns "" for other views.
+func (f *File) PrivateAddressAdvice(v View) string {
 	advice := "To keep them out, set addresses: public " + v.Where() + ". If they are intended, set addresses: [public, private]"
 	switch {
-	case v.Addresses != nil:
+	case v.Addresses != nil, v.mayBePublic() && f.leavesAddressesOpen(v): // in the second case, the service tells which zones are public
 		return ""
-	case v.Name == "public", canBePublic && public.HasOnlyPublicZones():
+	case v.isPublic(), v.Name == "public":
 		return "Its zones are public. " + advice
-	case v.HasInternalName(), hasBothKinds && private.HasOnlyPrivateZones():
+	case v.HasInternalName(), v.hasOnlyPrivateZones():
 		return ""
-	case hasBothKinds, slices.ContainsFunc(v.Rules, f.rewritesToPublicAddress):
+	case slices.ContainsFunc(v.Rules, f.rewritesToPublicAddress):
 		return "Its zones may be public. " + advice
 	}
 	return ""

@@ -99,7 +99,7 @@ func valueOfGeneratedRule(r policy.Rule) string {
 		return "excludeIngressClasses"
 	case r.Name == "hosts" && r.EvenWithoutObject:
 		return "hosts"
-	case r.Name == "everything" && r.Target == classicTarget:
+	case r.Name == "everything" && r.Target == classicTarget, r.Name == "internal" && r.Match.Internal != nil:
 		return "customIP"
 	}
 	return ""

@@ -23,7 +23,7 @@ type Classic struct {
 	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
 	KeepAliases           bool     `name:"keep-aliases" help:"Keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the zones, instead of publishing the custom address."`
 	CustomTTL             TTL      `name:"custom-ttl" env:"CUSTOM_TTL,RECORD_TTL" default:"300" placeholder:"TTL" help:"TTL of the records, in seconds, or with a unit like 5m."`
-	ExclusiveNames        bool     `name:"exclusive-names" help:"A name belongs to one namespace: the one that published it, or else that of the oldest object that requests it."`
+	ExclusiveNames        *bool    `name:"exclusive-names" negatable:"" help:"A name belongs to the namespace that had it first (default true)."`
 	ExcludeIngressClasses []string `name:"exclude-ingress-class" default:"nginx-internal" placeholder:"CLASS" help:"Ingress class whose names keep their own addresses; several with commas, none with an empty value."`
 }
 
@@ -55,8 +55,8 @@ const (
 // wanKeyword is the value of CustomIP that selects the site's public address.
 const wanKeyword = "wan"
 
-// File returns the configuration. It keeps the addresses of the excluded ingress classes, and rewrites all other addresses. settings
-// configures the selected backend. Errors contain the names of the flags.
+// File returns the configuration. It keeps the addresses of the excluded ingress classes, drops internal Services, and rewrites all other
+// addresses. settings configures the selected backend. Errors contain the names of the flags.
 func (c Classic) File(settings Settings) (*File, error) {
 	view := View{
 		View:    policy.View{Name: classicView, Zones: c.zones(), TTL: time.Duration(c.CustomTTL)},
@@ -76,13 +76,15 @@ func (c Classic) File(settings Settings) (*File, error) {
 				Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: classicTarget, EvenWithoutObject: true,
 			})
 		}
-		view.Rules = append(view.Rules, policy.Rule{
-			Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: c.KeepAliases,
-		})
+		view.Rules = append(view.Rules,
+			policy.Rule{Name: "internal", Match: policy.Match{Internal: new(true)}, Action: policy.Drop},
+			policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: c.KeepAliases},
+		)
 	} else if len(hosts) > 0 {
 		return f, &setting.Error{Field: "--custom-ip-host", Value: strings.Join(hosts, ","), Want: "requires --custom-ip, their address"}
 	}
 	f.Views = []View{view}
+	f.restrictPublicViews()
 	return f, flagErrors(f.Validate(), c.Backend, view.Rules)
 }
 

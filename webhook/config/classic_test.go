@@ -29,6 +29,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: own-address, match: {ingressClasses: [nginx-internal]}, action: keep}
+      - {name: internal, match: {internal: true}, action: drop}
       - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10]}
@@ -46,6 +47,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: hosts, match: {hosts: [home.example.org]}, action: rewrite, target: custom-ip, evenWithoutObject: true}
+      - {name: internal, match: {internal: true}, action: drop}
       - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
 targets:
   custom-ip: {wanIP: {families: [ipv4], detect: {}}}
@@ -64,6 +66,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: own-address, match: {ingressClasses: [internal, admin]}, action: keep}
+      - {name: internal, match: {internal: true}, action: drop}
       - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10, "2001:db8::10"]}
@@ -81,7 +84,7 @@ views:
     zones: [example.org]
     ttl: 1m
     backend: {memory: {}}
-    rules: [{name: everything, action: rewrite, target: custom-ip}]
+    rules: [{name: internal, match: {internal: true}, action: drop}, {name: everything, action: rewrite, target: custom-ip}]
 targets:
   custom-ip: {static: [hub.example.net]}
 `,

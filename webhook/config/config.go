@@ -76,6 +76,7 @@ func (f *File) Policy() policy.Config {
 	views := make([]policy.View, len(f.Views))
 	for i, v := range f.Views {
 		views[i] = v.View
+		views[i].MayBePublic = v.mayBePublic() && f.leavesAddressesOpen(v)
 	}
 	filters := f.Filters
 	if len(filters.Namespaces) == 0 && f.ExternalDNS.Namespace != "" {
@@ -204,6 +205,7 @@ func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) set
 		d.value("", tree, reflect.ValueOf(f).Elem())
 	}
 	f.Spelling = spellingOf(f)
+	f.restrictPublicViews()
 	if err := d.mistakes(name, src, f); err != nil {
 		return nil, err
 	}

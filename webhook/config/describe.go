@@ -69,8 +69,8 @@ func describeZones(v View) string {
 // accessRules describes which namespaces are allowed to publish which names.
 func accessRules(n policy.Names) string {
 	var b strings.Builder
-	if n.Exclusive {
-		b.WriteString("a name belongs to the namespace that published it, or else to that of the oldest object that requests it\n")
+	if !n.AreExclusive() {
+		b.WriteString("any namespace can change the names of all others\n")
 	}
 	for _, g := range n.Allow {
 		who := cmp.Or(describeMatch(policy.Match{Namespaces: g.Namespaces, Labels: g.NamespaceLabels}), "every namespace")
@@ -171,6 +171,13 @@ func describeMatch(m policy.Match) string {
 		names := "names without a wildcard"
 		if *m.Wildcard {
 			names = "wildcard names"
+		}
+		parts = append(parts, names)
+	}
+	if m.Internal != nil {
+		names := "names that are not internal"
+		if *m.Internal {
+			names = "internal names of Services"
 		}
 		parts = append(parts, names)
 	}

@@ -54,7 +54,7 @@ func (f *File) Consistent() error {
 	if f.Heartbeat {
 		f.requireOwnerID("heartbeat", &errs)
 	}
-	if f.Names.RestrictsNamespaces() && !f.Kubernetes.Enabled {
+	if f.Names.NeedObjects() && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
 	}
 	return f.Spelling.Apply(errors.Join(errs...))

@@ -2,12 +2,10 @@ package policy
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // access decides which requests may use one name.
@@ -19,7 +17,7 @@ type access struct {
 }
 
 // mayOwnName reports whether the request is an object's, and is not refused yet. The configuration needs no grant, and owns no name.
-func (req *request) mayOwnName() bool { return !req.refused && !req.isOfConfiguration() }
+func (req *request) mayOwnName() bool { return !req.refused && !req.yields && !req.isOfConfiguration() }
 
 // competesWith reports whether a request may own the name, and is in a namespace that may not publish it beside its owner.
 func (a *access) competesWith(req, owner *request) bool {
@@ -29,32 +27,12 @@ func (a *access) competesWith(req, owner *request) bool {
 	return !a.run.grants.mayShare(owner.claim.Namespace, req.claim.Namespace, a.name)
 }
 
-// Refusal is a claim that is not allowed to use the name.
-type Refusal struct {
-	Claim  *claim.Claim
-	Holder *claim.Claim // the object that owns the name; nil: the claim's namespace is not allowed to publish it
-	Host   string
-}
-
-// String returns the reason.
-func (r Refusal) String() string {
-	host := baseHost(r.Host)
-	ownsOnlyBaseHost := r.Holder != nil && host != "" && !r.Holder.Names(r.Host)
-	if ownsOnlyBaseHost {
-		return fmt.Sprintf("%s belongs to the owner of %s, namespace %s, by %s", r.Host, host, r.Holder.Namespace, refText(r.Holder))
-	}
-	if r.Holder != nil {
-		return fmt.Sprintf("%s belongs to namespace %s, by %s", r.Host, r.Holder.Namespace, refText(r.Holder))
-	}
-	return fmt.Sprintf("namespace %s is not allowed to publish %s", cmp.Or(r.Claim.Namespace, "(none)"), r.Host)
-}
-
 // enforce refuses the requests that are not allowed to use the host, and marks those for which this is uncertain. covering are all
 // claims that request the host, by its name or by a wildcard.
 func (a *access) enforce(covering []*claim.Claim) {
 	for i := range a.requests {
 		req := &a.requests[i]
-		if req.isOfConfiguration() {
+		if !req.mayOwnName() {
 			continue
 		}
 		switch a.run.grants.mayPublish(req.claim.Namespace, a.name) {
@@ -64,41 +42,16 @@ func (a *access) enforce(covering []*claim.Claim) {
 			req.whyUncertain = "the labels of namespace " + req.claim.Namespace + ", which decide whether it may publish the name, are unknown"
 		}
 	}
-	if a.run.policy.exclusive { // each name belongs to one namespace
+	if a.run.reservesNames() {
 		a.reserveForBaseHostOwner()
 		a.reserveForUnservedOwner(covering)
 		a.reserveForOwner()
 	}
 }
 
-// reserveForBaseHostOwner refuses a name such as _acme-challenge.www.example.org to all namespaces except the owner of www.example.org,
-// because other namespaces could use the name to get a certificate for that host. If no object requests the host, the owner of
-// *.www.example.org is used. A namespace with an explicit grant, such as _acme-challenge.*, is not refused.
-func (a *access) reserveForBaseHostOwner() {
-	base := baseHost(a.name)
-	if base == "" || a.run.facts.Claims == nil {
-		return
-	}
-	owner := a.run.ownerOf(base)
-	if owner == nil {
-		owner = a.run.ownerOf("*." + base)
-	}
-	if owner == nil {
-		return
-	}
-
-	for i := range a.requests {
-		req := &a.requests[i]
-		if !a.competesWith(req, owner) || a.run.grants.hasOwnGrant(req.claim.Namespace, a.name) {
-			continue
-		}
-		if owner.whyUncertain != "" {
-			req.whyUncertain = cmp.Or(req.whyUncertain, owner.whyUncertain)
-		} else {
-			a.refuse(req, owner.claim)
-		}
-	}
-}
+// reservesNames reports whether each name belongs to one namespace. That needs the objects, because external-dns only reports one of those
+// that request a name.
+func (r *run) reservesNames() bool { return r.policy.exclusive && r.facts.Claims != nil }
 
 // ownerOf returns the oldest object in the namespace that owns a host, or nil if no object may use the host.
 func (r *run) ownerOf(host string) *request {
@@ -116,7 +69,7 @@ func (r *run) ownerOf(host string) *request {
 // refuse denies the host to a request. owner is the object that owns the host, or nil if no grant allows the host to the namespace.
 func (a *access) refuse(req *request, owner *claim.Claim) {
 	req.refused = true
-	a.refused = append(a.refused, Refusal{Claim: req.claim, Holder: owner, Host: a.name})
+	a.refused = append(a.refused, Refusal{Claim: req.claim, Holder: owner, Host: a.name, HasGrants: a.run.policy.HasGrants()})
 }
 
 // reserveForUnservedOwner refuses the host to other namespaces while it is still published for a route that has lost its Gateway.
@@ -143,7 +96,7 @@ func (a *access) reserveForUnservedOwner(covering []*claim.Claim) {
 func (a *access) unservedRequests(covering []*claim.Claim) (unserved []request) {
 	for _, c := range covering {
 		lacksGateway := !c.Names(a.name) && c.Wants(a.name)
-		if !lacksGateway {
+		if !lacksGateway || a.run.yields(c, a.name) {
 			continue
 		}
 		passesFilters := a.run.policy.FilteredBy(c, a.name) == ""
@@ -155,11 +108,10 @@ func (a *access) unservedRequests(covering []*claim.Claim) (unserved []request) 
 }
 
 // reserveForOwner refuses the host to all namespaces except its current owner. If the host has no owner yet, the namespace of the oldest
-// allowed object becomes the owner, but an implied wildcard yields to all others. An object whose age or permission is unknown may be that
-// oldest object, so the decision is then uncertain.
+// allowed object becomes the owner, but an object that only implies the host yields to all others. An object whose age or permission is
+// unknown may be that oldest object, so the decision is then uncertain.
 func (a *access) reserveForOwner() {
-	isUnread := func(req request) bool { return req.missing == objectMissing && !req.isOfConfiguration() }
-	if i := slices.IndexFunc(a.requests, isUnread); i >= 0 {
+	if i := slices.IndexFunc(a.requests, a.mayHideRival); i >= 0 {
 		a.markUncertain("other objects may request the name, too: " + a.requests[i].missingReason)
 		return
 	}
@@ -196,19 +148,27 @@ func (a *access) reserveForOwner() {
 	}
 }
 
-// omitNeedlessRefusal does not report the refusal of an implied wildcard that no view would publish anyway. All teams can share one
-// certificate, and that needs no warning.
-func (h *host) omitNeedlessRefusal(req *request) {
-	if !req.refused || !req.claim.ImpliesWildcard(h.name) {
-		return
+// mayHideRival reports whether a request is only known from a label, and another namespace has or requests the name. hiddenRivals
+// considers the objects that nothing shows.
+func (a *access) mayHideRival(req request) bool {
+	if !req.isOfUnreadableKind() {
+		return false
 	}
-	for i := range h.run.policy.views {
-		inView := requestInView{request: req, host: h, view: &h.run.policy.views[i], recs: h.recs}
-		if h.run.covers(inView.view, h.name) && inView.ruling(addressTypes).Result != retention.Excluded {
-			return
-		}
+	isOfOtherNamespace := func(other request) bool { return other.mayOwnName() && other.claim.Namespace != req.claim.Namespace }
+	return slices.ContainsFunc(a.requests, isOfOtherNamespace) || a.mayBeOfOtherThan(req.claim.Namespace)
+}
+
+// mayBeOfOtherThan reports whether the name is published for another namespace, or may be.
+func (a *access) mayBeOfOtherThan(namespace string) bool {
+	return slices.ContainsFunc(a.holdingNamespaces(), func(other string) bool { return other != namespace }) || a.whyOwnerIsUnknown() != ""
+}
+
+// holdingNamespaces returns the namespaces for which the name is published in any view.
+func (a *access) holdingNamespaces() []string {
+	if holder, isKnown := a.run.facts.Holders[a.name]; isKnown {
+		return []string{holder}
 	}
-	h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return r.Claim == req.claim && r.Holder != nil })
+	return slices.Concat(a.publishedNamespaces())
 }
 
 // whyOwnerIsUnknown returns why a host may be published for a namespace that currentOwner does not find, or "".
@@ -229,8 +189,8 @@ func (a *access) whyOwnerIsUnknown() string {
 
 func anyRequest(*request) bool { return true }
 
-// isExplicit reports whether the name is more to a request than the wildcard of a certificate or a listener.
-func (a *access) isExplicit(req *request) bool { return !req.claim.ImpliesWildcard(a.name) }
+// isExplicit reports whether the name is more to a request than a host of a certificate or a listener.
+func (a *access) isExplicit(req *request) bool { return !req.claim.Implies(a.name) }
 
 // oldestAllowed returns the oldest request that may own the name and for which isCandidate returns true.
 func oldestAllowed(requests []request, isCandidate func(*request) bool) (first *request) {
@@ -257,7 +217,7 @@ func (a *access) currentOwner(requests []request) *request {
 	}
 	if holder, isKnown := a.run.facts.Holders[a.name]; isKnown {
 		// A holder stands in for the records of a local view, which never has an implied wildcard.
-		isOfHolder := func(req *request) bool { return req.claim.Namespace == holder && a.isExplicit(req) }
+		isOfHolder := func(req *request) bool { return req.claim.Namespace == holder && !req.claim.ImpliesWildcard(a.name) }
 		if owner := oldestAllowed(requests, isOfHolder); owner != nil {
 			return owner
 		}

@@ -16,6 +16,9 @@ import (
 // Addresses are those that a view may contain. Each element is "public", "private" or a range. nil: all addresses.
 type Addresses []string
 
+// OnlyPublic returns the default for a public zone.
+func OnlyPublic() Addresses { return Addresses{"public"} }
+
 // SetWord parses the short form: a single element.
 func (a *Addresses) SetWord(text string) error {
 	*a = Addresses{text}
@@ -27,7 +30,7 @@ func (a Addresses) Public() bool { return a.compile().public }
 
 func (a Addresses) validate(path string, errs *setting.Errors) {
 	if a != nil && len(a) == 0 {
-		errs.Add(path, "[]", "must be public, private or a list of ranges; remove it to allow all addresses")
+		errs.Add(path, "[]", "must be public, private or a list of ranges; [public, private] allows all addresses")
 	}
 	for i, text := range a {
 		if err := new(addressSet).add(text); err != nil {
@@ -103,12 +106,22 @@ func (s *addressSet) filter(typ string, values []string) []string {
 	return slices.DeleteFunc(slices.Clone(values), outside)
 }
 
-// Allowed returns the values of a record without the addresses that View.Addresses excludes. It does not modify the slice.
-func (p *Policy) Allowed(view, typ string, values []string) []string {
-	if i := slices.Index(p.viewNames, view); i >= 0 {
-		return p.views[i].addresses.filter(typ, values)
+// Allowed returns the values of a record without the addresses that a view excludes. isPublic is true if the DNS service has shown that the
+// record's zone is public. It does not modify the slice.
+func (p *Policy) Allowed(view string, isPublic bool, typ string, values []string) []string {
+	v := p.view(view)
+	if isPublic && v.inPublicZone != nil {
+		v = v.inPublicZone
 	}
-	return values
+	return v.addresses.filter(typ, values)
+}
+
+// viewFor returns a view with the addresses that it allows for a host.
+func (r *run) viewFor(v *view, host string) *view {
+	if v.inPublicZone != nil && r.facts.IsPublic != nil && r.facts.IsPublic(v.name, host) {
+		return v.inPublicZone
+	}
+	return v
 }
 
 // lacksUsableTarget reports whether the outcome of the request uses its own addresses, but the view may publish none of them.

@@ -30,7 +30,7 @@ func TestWhichAddressesArePrivate(t *testing.T) {
 		"::ffff:10.0.0.1": true,
 		"172.32.0.0":      false, "100.128.0.0": false, "192.0.2.1": false, "198.51.100.1": false, "203.0.113.1": false, "2001:db8::1": false,
 	} {
-		got := public.Allowed("public", "AAAA", []string{address})
+		got := public.Allowed("public", false, "AAAA", []string{address})
 		isRemoved := len(got) == 0
 		if isRemoved != wantRemoved {
 			t.Errorf("a public view allows %v of %s", got, address)

@@ -27,7 +27,9 @@ type View struct {
 	TTL   time.Duration `yaml:"ttl" help:"TTL of records that specify none, like 60 or 5m; default: the backend's"`
 	Rules []Rule        `yaml:"rules" help:"the first matching rule applies; names that match no rule keep their own targets"`
 	// Addresses limits the addresses of all records, whatever the rules decide.
-	Addresses Addresses `yaml:"addresses" help:"the only addresses that the view may get: public, private, or a list of ranges; default: all"`
+	Addresses Addresses `yaml:"addresses" help:"the only addresses that the view may get: public, private, or a list of ranges; default: public if its zones are known to be public, and otherwise all"`
+	// MayBePublic is true if only the DNS service knows which zones are public. Those then get only public addresses; see Facts.IsPublic.
+	MayBePublic bool `yaml:"-" json:"-"`
 	// Prefer moves names from one kind of object to another.
 	Prefer []string `yaml:"prefer" help:"kinds of objects, as in rules: if several objects have one name, that of the first kind with an address is published; other kinds are treated as without a list"`
 }
@@ -122,6 +124,9 @@ type Match struct {
 	LabelFilter        string   `yaml:"labelFilter" help:"selector for the object's labels, such as dns in (a, b)"`
 	AnnotationFilter   string   `yaml:"annotationFilter" help:"selector for its annotations"`
 	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"selector for the labels of a Gateway of the route"`
+
+	// Internal is omitted from JSON if it is not set, so that it does not change the stored fingerprints of other configurations.
+	Internal *bool `yaml:"internal" json:",omitempty" help:"true: only internal names of Services, which are those of internal-hostname, of an internal load balancer, or of a headless Service's pods; false: only other names"`
 }
 
 // Target contains the addresses to which names are rewritten: one of Static, WANIP, Service, Gateway and NAT.

@@ -36,7 +36,7 @@ const (
 	Override  = -2 // an annotation on one of the claims decided
 	Refused   = -3 // no claim is allowed to use the name
 	NoAddress = -4 // the view may publish none of the addresses; records of other types are not affected
-	Implied   = -5 // a local view omits a wildcard that is only in a certificate or a listener
+	Implied   = -5 // the objects only have the name from a certificate or a listener
 
 	superseded = -6 // the claim is not published, because another one is preferred
 )
@@ -103,8 +103,10 @@ func (d *Decision) Outcome() string {
 		return what
 	case d.Rule == Refused:
 		what += ", not allowed"
-	case d.Rule == Implied:
+	case d.Rule == Implied && strings.HasPrefix(d.Host, "*."):
 		what += ", the wildcard is only under tls or in a listener"
+	case d.Rule == Implied:
+		what += ", only a certificate needs the name, and its own object is not published"
 	case d.Rule == Override:
 		what += " by annotation"
 	case d.Rule == NoRule:

@@ -129,7 +129,7 @@ func canHave(kind, field string) bool {
 	switch {
 	case field == "ingressClasses":
 		return hasClass
-	case field == "serviceTypes":
+	case field == "serviceTypes", field == "internal":
 		return kind == "service"
 	case strings.HasPrefix(field, "gateway"):
 		return hasGateways

@@ -25,7 +25,8 @@ const (
 // depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	h := p.host.init(p.run, host, nil, nothingNoticed) // without endpoints from external-dns
-	req := requestInView{request: h.completeInactive(p.run.knownRequest(c, host)), host: h, view: p.run.policy.view(view)}
+	v := p.run.viewFor(p.run.policy.view(view), host)
+	req := requestInView{request: h.completeInactive(p.run.knownRequest(c, host)), host: h, view: v}
 	switch {
 	case req.state == retention.FilteredOut:
 		return ExcludedByFilter

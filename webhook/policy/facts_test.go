@@ -135,6 +135,7 @@ func oneView(rules ...policy.Rule) policy.Config {
 	return policy.Config{
 		Views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: rules}},
 		Targets: map[string]policy.Target{"hub": hub["hub"]},
+		Names:   policy.Names{Exclusive: new(false)}, // the tests tell objects apart by their namespaces
 	}
 }
 

@@ -3,10 +3,13 @@ package policy
 import (
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// Holders has the namespace that owns a name of a local view, for each name that several namespaces request. A new replica cannot read
-// that from its empty zones.
+// Holders has the namespace that owns a name of a local view, for each name that several namespaces request, and for each wildcard below
+// another namespace's host. A new replica cannot read that from its empty zones.
 type Holders map[string]string
 
 // maxHoldersSize limits the text of Holders, which must fit into a Lease beside the other state.
@@ -14,10 +17,10 @@ const maxHoldersSize = 32 << 10
 
 // Holders returns Facts.Holders for the next synchronization. refused are all refusals of this one. It exists for package view.
 func (p Parts) Holders(refused []Refusal) Holders {
-	if !p.run.policy.exclusive {
+	if !p.run.policy.exclusive || !slices.ContainsFunc(p.run.policy.viewNames, p.run.isLocal) {
 		return nil
 	}
-	decided := Holders{}
+	decided := p.run.ownersOfSharedHosts()
 	for _, r := range refused {
 		if r.Holder != nil {
 			decided[r.Host] = r.Holder.Namespace
@@ -40,16 +43,40 @@ func (p Parts) Holders(refused []Refusal) Holders {
 	return next
 }
 
-// mayBeContested reports whether both a namespace and another one may request a host.
-func (r *run) mayBeContested(host, namespace string) bool {
-	if r.facts.Claims == nil {
-		return false
-	}
-	hasOwn, hasOther := false, false
-	for _, c := range r.facts.Claims.ByHost(host) {
-		if c.Requests(host) {
-			hasOwn, hasOther = hasOwn || c.Namespace == namespace, hasOther || c.Namespace != namespace
+// ownersOfSharedHosts returns the owners of the hosts that are contested, even if nobody is refused now.
+func (r *run) ownersOfSharedHosts() Holders {
+	owners := Holders{}
+	for host := range claim.Hosts(r.facts.Claims) {
+		claims := r.facts.Claims.ByHost(host)
+		first := slices.IndexFunc(claims, func(c *claim.Claim) bool { return c.Names(host) })
+		if first < 0 || !r.isContested(host, claims[first].Namespace) {
+			continue
+		}
+		if owner := r.ownerOf(host); owner != nil && owner.whyUncertain == "" && !owner.claim.ImpliesWildcard(host) {
+			owners[host] = owner.claim.Namespace
 		}
 	}
-	return hasOwn && hasOther || len(whyUnreadable(r.facts.Claims)) > 0
+	return owners
+}
+
+// mayBeContested reports whether both a namespace and another one may request a host.
+func (r *run) mayBeContested(host, namespace string) bool {
+	return r.facts.Claims != nil && (r.isContested(host, namespace) || len(whyUnreadable(r.facts.Claims)) > 0)
+}
+
+// isContested reports whether both a namespace and another one request a host. The host above a wildcard counts like the wildcard.
+func (r *run) isContested(host, namespace string) bool {
+	hasOwn, hasOther := false, false
+	add := func(name string) {
+		for _, c := range r.facts.Claims.ByHost(name) {
+			if c.Requests(name) && !c.ImpliesWildcard(name) {
+				hasOwn, hasOther = hasOwn || c.Namespace == namespace, hasOther || c.Namespace != namespace
+			}
+		}
+	}
+	add(host)
+	if base, isWildcard := strings.CutPrefix(host, "*."); isWildcard && (hasOwn || hasOther) {
+		add(base)
+	}
+	return hasOwn && hasOther
 }

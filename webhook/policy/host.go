@@ -86,9 +86,10 @@ func (h *host) gatherRequests(entries []entry) {
 	h.refused = names.refused
 	for i := range h.requests {
 		h.complete(&h.requests[i])
-		h.omitNeedlessRefusal(&h.requests[i])
 		h.ignored = append(h.ignored, h.requests[i].ignored...)
 	}
+	h.omitNeedlessRefusals()
+	h.nameOwners()
 }
 
 // addRequestsFromLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties

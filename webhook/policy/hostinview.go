@@ -42,6 +42,7 @@ const (
 
 // init builds a host in a view, and returns hv. Of the former one, it only keeps the memory.
 func (hv *hostInView) init(h *host, v *view) *hostInView {
+	v = h.run.viewFor(v, h.name)
 	*hv = hostInView{host: h, view: v, recs: h.recs, recMemory: hv.recMemory[:0], requestMemory: hv.requestMemory}
 	if slices.ContainsFunc(h.recs, func(rc rec) bool { return rc.view != allViews }) {
 		for _, rc := range h.recs {

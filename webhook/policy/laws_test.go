@@ -111,7 +111,7 @@ func drawScenario(t *rapid.T) scenario {
 
 	s.claims = objects(claims...)
 
-	s.config.Names.Exclusive = rapid.Bool().Draw(t, "exclusive")
+	s.config.Names.Exclusive = new(rapid.Bool().Draw(t, "exclusive"))
 	if rapid.Bool().Draw(t, "grants") {
 		s.config.Names.Allow = []policy.Grant{{Namespaces: []string{"n0", "n1"}, Hosts: []string{"*"}}}
 	}

@@ -95,10 +95,10 @@ func TestHoldersLastAsLongAsTheContest(t *testing.T) {
 	}
 }
 
-func TestOnlyALocalViewOmitsTheWildcardOfACertificate(t *testing.T) {
+func TestALocalViewOmitsTheWildcardOfACertificateEvenWithFromCertificates(t *testing.T) {
 	s := situation{
 		otherView: internalView, objects: "ingress/a/x 10.0.0.1 {hosts: ['*.example.org'], onlyInTLS: ['*.example.org']}",
-		facts: policy.Facts{Local: func(view string) bool { return view == "internal" }},
+		facts: policy.Facts{Local: func(view string) bool { return view == "internal" }}, config: "names: {fromCertificates: true}",
 	}
 	const want = "[public *.example.org: keep, no rule matches, for ingress/a/x " +
 		"internal *.example.org: drop, the wildcard is only under tls or in a listener, for ingress/a/x]"
@@ -131,7 +131,7 @@ func TestAnImpliedWildcardOnlyOwnsItsNameWhileItIsPublished(t *testing.T) {
 		"two teams share a certificate": {situation{objects: certificate + another, rules: dropB, want: "[]"}, "", "[]"},
 	} {
 		s := test.situation
-		s.otherView, s.config = internalView, "names: {exclusive: true}"
+		s.otherView, s.config = internalView, "names: {exclusive: true, fromCertificates: true}"
 		s.facts = policy.Facts{Local: func(view string) bool { return view == "internal" }, Holders: policy.Holders{wildcard: test.holder}}
 		r, err := s.parts(t).Adjust(reportedFor(parseObjects(t, s.objects)), nil)
 		var inLocalView []string
@@ -166,7 +166,8 @@ func TestWhichHoldersAreRemembered(t *testing.T) {
 	for _, s := range []situation{
 		{objects: "ingress/a/x; ingress/b/x", want: "a"},
 		{objects: "ingress/a/x; ingress/a/y"},
-		{objects: "ingress/b/x; ingress/c/x"},
+		{objects: "ingress/b/x; ingress/c/x", want: "b"},
+		{objects: "ingress/b/x"},
 		{unreadable: "ingress", want: "a"},
 	} {
 		s.config = "names: {exclusive: true}"

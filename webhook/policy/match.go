@@ -46,6 +46,7 @@ func (r *rule) matchObject(req *request, host string) certainty {
 		r.matchIngressClass(req),
 		r.matchGateways(req, host),
 		r.matchServiceType(req),
+		r.matchInternal(req, host),
 		matchPairs(r.labels, c.Labels, req),
 		matchSelector(r.selectors.labels, c.Labels, req),
 		matchPairs(r.annotations, c.Annotations, req),
@@ -79,6 +80,18 @@ func (r *rule) matchServiceType(req *request) certainty {
 		return yes
 	case req.claim.Kind == "service" && req.claim.ServiceType == "": // a Service whose type is unknown
 		return maybe
+	}
+	return no
+}
+
+func (r *rule) matchInternal(req *request, host string) certainty {
+	switch {
+	case r.internal == nil:
+		return yes
+	case req.claim.Kind == "service" && req.isUnreadable():
+		return maybe
+	case *r.internal == req.claim.IsInternalHost(host):
+		return yes
 	}
 	return no
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Names defines which namespaces may publish which names. By default, all may publish every name.
+// Names defines which objects may publish which names. By default, a name belongs to the namespace that had it first.
 type Names struct {
-	Exclusive    bool    `yaml:"exclusive" help:"a name belongs to one namespace: the one that published it, or else that of the oldest object that requests it"`
+	Exclusive    *bool   `yaml:"exclusive" help:"a name belongs to one namespace: the one that published it, or else that of the oldest object that requests it; on by default"`
 	KnownClasses bool    `yaml:"knownClasses" help:"names of an Ingress are held if its class does not exist in the cluster, because a misspelt class could publish them in the wrong view. In clusters without IngressClasses, every class is allowed"`
 	Allow        []Grant `yaml:"allow" help:"which namespaces may publish which names; if it is set, no other names are allowed"`
+	// FromCertificates is omitted from JSON if it is false, so that it does not change the stored fingerprints of other configurations.
+	FromCertificates bool `yaml:"fromCertificates" json:",omitempty" help:"treat cert-manager's solvers, and hosts that are only under tls or in a listener, like all other requests, as external-dns does"`
 }
 
 // Grant allows namespaces to publish names.
@@ -25,8 +27,11 @@ type Grant struct {
 	Shared          bool              `yaml:"shared" help:"these namespaces may publish one name together, even if names are exclusive"`
 }
 
-// RestrictsNamespaces reports whether there are any restrictions.
-func (n Names) RestrictsNamespaces() bool { return n.Exclusive || n.Allow != nil }
+// AreExclusive reports whether each name belongs to one namespace.
+func (n Names) AreExclusive() bool { return n.Exclusive == nil || *n.Exclusive }
+
+// NeedObjects reports whether a setting was chosen that only works if the webhook watches objects.
+func (n Names) NeedObjects() bool { return n.Exclusive != nil && *n.Exclusive || n.Allow != nil }
 
 // ReadsLabels reports whether a grant depends on the labels of namespaces.
 func (n Names) ReadsLabels() bool {
@@ -54,7 +59,7 @@ func (n Names) validate(path string, errs *setting.Errors) {
 				errs.Add(fmt.Sprintf("%s.hosts[%d]", path, j), h, err.Error())
 			}
 		}
-		if g.Shared && !n.Exclusive {
+		if g.Shared && !n.AreExclusive() {
 			errs.Add(path+".shared", "true", "has no effect without names.exclusive, because every name is shared then")
 		}
 	}

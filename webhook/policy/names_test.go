@@ -23,7 +23,7 @@ func createdAt(minute int, c *claim.Claim) *claim.Claim {
 
 // exclusive adds names.exclusive to a configuration.
 func exclusive(c policy.Config) policy.Config {
-	c.Names.Exclusive = true
+	c.Names.Exclusive = nil // the default
 	return c
 }
 
@@ -114,7 +114,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "the older one has no address yet",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{createdAt(1, ingress("team-a/www", "nginx", shop)), teamB()},
+			claims:  []*claim.Claim{createdAt(1, ingress("team-a/www", "nginx", shop)), annotated(teamB(), newer+"webhook-target", "keep")},
 			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))),
 			want:    eps(atHub),
 			message: "not allowed for ingress/team-b/www",
@@ -339,7 +339,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 func TestOtherNamespacesChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		s.config.Names.Exclusive = true
+		s.config.Names.Exclusive = new(true)
 		got := s.adjusted(t, rapid.Uint64().Draw(t, "random"))
 		refused := refusedByHost(got)
 

@@ -3,13 +3,12 @@ package policy
 // Exclusive reports whether each name belongs to one namespace of one cluster.
 func (p *Policy) Exclusive() bool { return p.exclusive }
 
-// BaseHosts returns the hosts whose owner also owns a name with an underscore label. For _acme-challenge.www.example.org, these are
-// www.example.org and *.www.example.org. The first one that has an owner applies. It returns nil for a plain host name.
-func BaseHosts(name string) []string {
-	if host := baseHost(name); host != "" {
-		return []string{host, "*." + host}
-	}
-	return nil
+// HasGrants reports whether names.allow is set.
+func (p *Policy) HasGrants() bool { return p.grants != nil }
+
+// AdviceToShare returns how to let a namespace publish a name whose base host belongs to a namespace of another cluster.
+func (p *Policy) AdviceToShare(name, namespace, otherNamespace string) string {
+	return adviceToGrant(p.HasGrants(), name, otherNamespace, namespace)
 }
 
 // Grants reports whether names.allow lets a namespace publish a name, although otherNamespace owns ownedName. ownedName is the name

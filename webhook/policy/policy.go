@@ -46,6 +46,8 @@ type Policy struct {
 	exclusive    bool // a name can only be used by one namespace
 	knownClasses bool // hold Ingresses with an unknown class
 
+	fromCertificates bool // hosts that objects only imply count like all others
+
 	classesInRules  []string         // the classes of Ingresses that rules mention
 	gatewaysInRules []gatewayPattern // the Gateways and listeners that rules mention
 	grants          []grant          // nil: every namespace may publish every name
@@ -163,6 +165,8 @@ type Facts struct {
 	// Unreadable reports whether the view's zone for the name cannot be read now. That view then gets no decision and no endpoints for the
 	// name, and other views are not affected. nil: all zones can be read.
 	Unreadable func(view, name string) bool
+	// IsPublic reports whether the DNS service has shown that the view's zone for the name is on the Internet. nil: that is unknown.
+	IsPublic func(view, name string) bool
 	// Local reports whether each replica has its own copy of a view. Its names then only depend on the objects. nil: no view is local.
 	Local func(view string) bool
 	// Holders is the last result of Parts.Holders, of this replica or of the leader.

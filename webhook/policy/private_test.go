@@ -200,6 +200,7 @@ func drawConfigByNamespace(t *rapid.T) policy.Config {
 	on := true
 	c := policy.Config{
 		Overrides: policy.Overrides{Prefer: &on, Share: &on},
+		Names:     policy.Names{Exclusive: new(false)},
 		Targets: map[string]policy.Target{"hub": {
 			Static: []string{"203.0.113.10", "203.0.113.11"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
 		}},

@@ -132,7 +132,7 @@ func (p *publisher) publishAddresses(recs []rec) error {
 	case !p.verdict.usesOwnAddresses():
 		return p.rewriteAddresses(recs)
 	}
-	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted)
+	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted || p.host.hasStrayAddress())
 }
 
 // rewriteAddresses publishes the values of the verdict's target instead of the records.

@@ -33,7 +33,7 @@ func TestWhatAConfigurationNeeds(t *testing.T) {
 		p := compiled(t, c)
 		for need, got := range map[string]bool{
 			"gateways": c.ReadsGateways(), "label": p.ReadsLabel("dns"), "annotation": p.ReadsAnnotation("dns"), "sharing": p.Shares(),
-			"restricted policy": p.RestrictsNamespaces(), "restricted": c.Names.RestrictsNamespaces(), "namespaces": c.Names.ReadsLabels(),
+			"restricted policy": p.RestrictsNamespaces(), "restricted": c.Names.NeedObjects(), "namespaces": c.Names.ReadsLabels(),
 			"readiness": c.NeedsReadyEndpoints(),
 		} {
 			if got != strings.Contains(s.want, need) {
@@ -62,7 +62,8 @@ func TestTheLimitsOfSettings(t *testing.T) {
 		{config: checked("https: user@example.org"), says: "check.https"},
 		{config: "targets: {t: {service: {namespace: a, name: x}, check: {every: 1s, failures: 1, tcp: 443}}}"},
 		{config: "names: {allow: [{hosts: ['*'], namespaces: [Shop]}]}", says: "namespaces[0]"},
-		{config: "names: {allow: [{hosts: ['*'], shared: true}]}", says: "without names.exclusive"},
+		{config: "names: {allow: [{hosts: ['*'], shared: true}]}", isDefault: true},
+		{config: "names: {exclusive: false, allow: [{hosts: ['*'], shared: true}]}", says: "without names.exclusive"},
 		{config: "names: {allow: [{hosts: ['example.org:443']}]}", says: "* matches any characters"},
 		{config: "names: {allow: [{hosts: ['{{team}}.example.org']}]}", says: "the only placeholder"},
 		{config: "externalDNSFilters: {annotationPrefixes: [external-dns.kubernetes.io/, external-dns.alpha.kubernetes.io/]}"},
@@ -176,7 +177,7 @@ func TestTheAdviceForAnObjectWithoutAnAddress(t *testing.T) {
 func TestListedHostsAreOnlyPublishedInTheirView(t *testing.T) {
 	for views, setID := range map[int]string{1: "", 2: "public"} {
 		c := listingConfig()
-		c.Views, c.Names = c.Views[:views], policy.Names{Exclusive: true, Allow: []policy.Grant{}}
+		c.Views, c.Names = c.Views[:views], policy.Names{Exclusive: new(true), Allow: []policy.Grant{}}
 		listed := compiled(t, c).ListedEndpoints(func(_, _ string) bool { return true })
 		same(t, adjust(t, c, policy.Facts{Claims: objects()}, listed...).Endpoints, eps(
 			ep("home.example.org A 203.0.113.10", from("config/hosts"), id(setID)),

@@ -30,6 +30,7 @@ type request struct {
 	overrides overrideValues // the parsed overrides
 	ignored   []string       // messages about its ignored annotations and classes
 
+	yields       bool   // the object only implies the name; see run.yields
 	refused      bool   // the claim is not allowed to use the name
 	whyUncertain string // why it is unknown whether the claim is allowed to use the name
 }
@@ -104,7 +105,7 @@ func withoutWildcards(claims []*claim.Claim, host string) []*claim.Claim {
 
 // knownRequest returns the request of a known claim.
 func (r *run) knownRequest(c *claim.Claim, host string) request {
-	req := request{claim: c}
+	req := request{claim: c, yields: r.yields(c, host)}
 	if r.policy.FilteredBy(c, host) != "" {
 		req.selection = notSelected
 	}

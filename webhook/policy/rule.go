@@ -25,6 +25,8 @@ type view struct {
 
 	prefer    kindOrder
 	addresses addressSet
+
+	inPublicZone *view // the view for the names in public zones; nil: it is the same
 }
 
 // rule is a compiled Rule.
@@ -39,7 +41,7 @@ type rule struct {
 
 	evenWithoutAddress, evenWithoutObject, keepIPv6, keepAliases bool
 
-	wildcard                 *bool
+	wildcard, internal       *bool
 	kinds, namespaces, hosts []pattern.Pattern
 	ingressClasses           []pattern.Pattern
 	gatewayClasses           []pattern.Pattern
@@ -61,7 +63,8 @@ func compile(c Config) *Policy {
 	p := &Policy{
 		targets:                make(map[string]*answer, len(c.Targets)),
 		overrides:              c.Overrides.switches(),
-		exclusive:              c.Names.Exclusive,
+		exclusive:              c.Names.AreExclusive(),
+		fromCertificates:       c.Names.FromCertificates,
 		knownClasses:           c.Names.KnownClasses,
 		grants:                 compileGrants(c.Names.Allow),
 		filters:                c.Filters.compile(),
@@ -85,6 +88,10 @@ func compile(c Config) *Policy {
 			out.rules = append(out.rules, compileRule(i, r, p.targets))
 			p.gatewaysInRules = append(p.gatewaysInRules, out.rules[i].gateways...)
 			p.classesInRules = append(p.classesInRules, r.Match.IngressClasses...)
+		}
+		if v.MayBePublic {
+			out.inPublicZone = new(out)
+			out.inPublicZone.addresses = OnlyPublic().compile()
 		}
 		p.views = append(p.views, out)
 		p.viewNames = append(p.viewNames, v.Name)
@@ -138,6 +145,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		keepIPv6:           r.KeepIPv6,
 		keepAliases:        r.KeepAliases,
 		wildcard:           r.Match.Wildcard,
+		internal:           r.Match.Internal,
 		namespaces:         pattern.ParseAll(r.Match.Namespaces),
 		ingressClasses:     pattern.ParseAll(r.Match.IngressClasses),
 		gatewayClasses:     pattern.ParseAll(r.Match.GatewayClasses),

@@ -134,7 +134,7 @@ func (req *requestInView) possibleOutcomes(buffer []outcome) []outcome {
 //   - yes: it matches, so the rules after it are not considered.
 func (req *requestInView) ruleOutcomes(atLeast certainty, buffer []outcome) []outcome {
 	out := buffer[:0]
-	if req.claim.ImpliesWildcard(req.host.name) && req.host.run.isLocal(req.view.name) { // it would hide all names that are hosted elsewhere
+	if req.isOnlyImplied() {
 		return append(out, outcome{action: Drop, rank: Implied})
 	}
 	addIfNew := func(o outcome) {

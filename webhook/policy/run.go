@@ -17,6 +17,7 @@ type run struct {
 	sites       map[string]Site            // by target, so that all names get the same addresses
 	objects     map[string]ObjectAddresses // by target, for the same reason
 	unreadable  map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
+	addresses   map[namespacedAddress]bool // of all objects; nil until they are needed
 }
 
 func newRun(p *Policy, f Facts) *run {

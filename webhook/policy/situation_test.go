@@ -22,6 +22,7 @@ import (
 type situation struct {
 	// These are YAML without the outer brackets: the rules of the view public, its other fields, and the rest of the configuration.
 	rules, view, config string
+	isDefault           bool   // Names are exclusive, as by default.
 	otherView           string // These are the fields of a second view, if there is one.
 	// An object is written as "ingress/a/www 10.0.0.1 {ingressClass: lan}", with its targets and further fields of claim.Claim. The
 	// oldest one comes first. before are the objects of a moment ago.
@@ -52,6 +53,9 @@ func (s situation) configuration(t *testing.T) policy.Config {
 	text := "{views: [{name: public, zones: [example.org], rules: [" + s.rules + "], " + s.view + "}], " + s.config + "}"
 	if err := yaml.UnmarshalWithOptions([]byte(text), &c, yaml.Strict()); err != nil {
 		t.Fatal(err)
+	}
+	if !strings.Contains(s.config, "exclusive") && !s.isDefault { // most situations tell objects apart by their namespaces
+		c.Names.Exclusive = new(false)
 	}
 	if c.Targets == nil {
 		c.Targets = withNAT().Targets

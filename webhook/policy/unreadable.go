@@ -106,6 +106,9 @@ func (req *requestInView) hiddenRivals(own *outcome) []outcome {
 	hidden := requestInView{request: new(*req.request), host: req.host, view: req.view, recs: req.recs}
 	hidden.missing = namespaceMissing                   // only the kind of the other objects is known
 	outcomesOfHidden := hidden.ruleOutcomes(maybe, nil) // of all rules that may match
+	if req.host.run.reservesNames() {
+		outcomesOfHidden = append(outcomesOfHidden, outcome{action: Drop, rank: Refused})
+	}
 
 	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite
 	// without nat, nor with a single reported address, which is that of the named object.

@@ -173,7 +173,7 @@ func (v View) validate(path string, targets map[string]Target, errs *setting.Err
 // CatchAll returns the index of the first rule that matches everything, or -1. Later rules are never reached. That is the only mistake
 // that Config.Validate reports for a rule as a whole, and not for one of its fields.
 func (v View) CatchAll() int {
-	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.matchesEverything() })
+	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.MatchesEverything() })
 }
 
 func (r Rule) validate(path string, targets map[string]Target, errs *setting.Errors) {
@@ -304,11 +304,11 @@ func (m Match) validateGateways(path string, errs *setting.Errors) {
 // isNameGlob reports whether s can match the name of an object.
 func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/") }
 
-// matchesEverything reports whether no field restricts the match.
-func (m Match) matchesEverything() bool {
+// MatchesEverything reports whether no field restricts the match.
+func (m Match) MatchesEverything() bool {
 	hasAllHosts := len(m.Hosts) == 0 || slices.Contains(m.Hosts, "*")
 	byName := !hasAllHosts || m.Wildcard != nil
-	byObject := len(m.Kinds) > 0 || len(m.Namespaces) > 0 || len(m.ServiceTypes) > 0
+	byObject := len(m.Kinds) > 0 || len(m.Namespaces) > 0 || len(m.ServiceTypes) > 0 || m.Internal != nil
 	byController := len(m.IngressClasses) > 0 || len(m.GatewayClasses) > 0 || m.Gateways != nil
 	byMetadata := len(m.Labels) > 0 || len(m.Annotations) > 0
 	bySelector := strings.TrimSpace(m.LabelFilter+m.AnnotationFilter+m.GatewayLabelFilter) != ""

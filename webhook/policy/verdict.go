@@ -221,7 +221,7 @@ func (hv *hostInView) droppedBesideOthers() (dropped []claim.Ref) {
 		return nil
 	}
 	for _, req := range hv.requests {
-		if req.affectsAddress() && req.isDropped() {
+		if req.affectsAddress() && req.isDropped() && !req.yields {
 			dropped = append(dropped, req.claim.Ref)
 		}
 	}
@@ -253,6 +253,8 @@ func (o *outcome) precedes(b *outcome) bool {
 		return strength(o.action) > strength(b.action)
 	case o.action == Rewrite:
 		return o.outranks(b)
+	case (o.rank == Implied) != (b.rank == Implied): // the rule of the real object is the better explanation
+		return b.rank == Implied
 	}
 	return o.rank < b.rank
 }

@@ -11,6 +11,7 @@ import (
 func splitHorizon() policy.Config {
 	return policy.Config{
 		Targets: hub,
+		Names:   policy.Names{Exclusive: new(false)},
 		Views: []policy.View{
 			{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
 				{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop},

@@ -213,5 +213,5 @@ func (r *rule) canMatchClassless(kind string) bool {
 	if kind == "service" {
 		return !r.selectsGateways()
 	}
-	return len(r.serviceTypes) == 0
+	return len(r.serviceTypes) == 0 && (r.internal == nil || !*r.internal)
 }

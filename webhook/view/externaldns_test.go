@@ -331,6 +331,7 @@ func drawSetup(t *rapid.T) setup {
 			"hub":  {Static: []string{"203.0.113.10", "2001:db8::10"}},
 			"name": {Static: []string{"hub.example.net"}},
 		},
+		names: policy.Names{Exclusive: new(false)}, // with an owner, a name also depends on who came first
 		views: []policy.View{{Name: "one", Zones: []string{"example.org"}, Rules: rules.Draw(t, "rules")}},
 	}
 	if rapid.Bool().Draw(t, "two views") {

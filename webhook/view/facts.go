@@ -75,6 +75,9 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 	facts.Encrypted = snapshot.HasEncryptedOwner
 	facts.Reverted = f.deletions.Reverted(zoneOf)
 	facts.Covers = func(view, name string) bool { return zoneOf(view, name) != "" }
+	facts.IsPublic = func(view, name string) bool {
+		return backend.IsPublic(f.views.ByName[view].Backend, zoneOf(view, name))
+	}
 	facts.RecordObject = func(view, name, typ, setID string) (string, bool) {
 		owner := snapshot.OwnerOf(f.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
 		return owner.Object(), owner.ID != ""

@@ -163,12 +163,13 @@ func (f *failover) recordsToMove(
 ) (entries []*write.Entry, notOwned int) {
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
+		isPublic := backend.IsPublic(content.View.Backend, content.Zone)
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
 			target := names[hostKey{content.View.Name, r.Name}]
 			move := moves[target].forType(r.Type) // a name without a target gets the zero Move, which changes nothing
 			values := move.newValues(r)
-			values = f.rules.Allowed(content.View.Name, r.Type, values) // without the addresses that the view excludes
+			values = f.rules.Allowed(content.View.Name, isPublic, r.Type, values) // without the addresses that the view excludes
 			if len(values) == 0 || slices.Equal(values, r.Values) {
 				continue
 			}

@@ -92,7 +92,7 @@ func (g *gate) restrictAddresses(entries []*write.Entry) {
 		if x.New == nil || x.Refused != nil {
 			continue
 		}
-		if allowed := x.View.Allowed(g.rules, x.New); allowed != nil {
+		if allowed := x.View.Allowed(g.rules, x.Zone, x.New); allowed != nil {
 			x.New = allowed
 		} else {
 			x.Refused = x.View.NotAllowed(x.New)

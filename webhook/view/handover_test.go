@@ -63,7 +63,7 @@ func onBothPaths(t *testing.T, name string, test func(t *testing.T, readsOwnersh
 // The object of namespace old is replaced by one of namespace new with the same host. The ownership record then names the new namespace,
 // but only if the new object can be published. The name was published with the owner ID "me".
 func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
-	exclusive := twoViewsWith(policy.Names{Exclusive: true})
+	exclusive := twoViewsWith(policy.Names{Exclusive: new(true)})
 	allowing := func(g policy.Grant) setup {
 		g.Hosts = []string{"*"}
 		return twoViewsWith(policy.Names{Allow: []policy.Grant{g}})
@@ -132,7 +132,7 @@ func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
 }
 
 func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
-	dns := withOldShop(t, twoViewsWith(policy.Names{Exclusive: true}))
+	dns := withOldShop(t, twoViewsWith(policy.Names{Exclusive: new(true)}))
 	former := shopOf("old", "A", "203.0.113.66")
 	current := shopOf("new", "A", "203.0.113.1")
 	dns.setObjects([]object{current})
@@ -155,7 +155,7 @@ func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
 
 // Both clusters take the ownership record for theirs, and write their own namespace into it. That must not continue forever.
 func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
-	s := twoViewsWith(policy.Names{Exclusive: true})
+	s := twoViewsWith(policy.Names{Exclusive: new(true)})
 	first := withOldShop(t, s)
 	second := withOwnershipNames(t, ownership.Config{})
 	second.zones = first.zones
@@ -173,7 +173,7 @@ func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
 func TestOwnershipRecordOfASharedNameFollowsTheNamespace(t *testing.T) {
 	onBothPaths(t, "shared", func(t *testing.T, readsOwnership bool) {
 		s := one()
-		s.names.Exclusive = true
+		s.names.Exclusive = new(true)
 		s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 		all := sharingClusters(t, "blue", "green")
 		// Each pair has the namespaces of the objects in blue and green. First the object of blue moves, and then that of green.

@@ -240,7 +240,11 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 			t.Fatal(err)
 		}
 		dns.zones["public"] = zone
-		dns.restartWebhook(t, nil)
+		shared := one()
+		shared.names.Exclusive = new(false)
+		shared.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
+		dns.webhook = view.Switch{}
+		dns.configure(t, shared)
 		var kept, deleted []object
 		for i := range 60 {
 			for _, id := range []string{"blue", "green", "grey"} {

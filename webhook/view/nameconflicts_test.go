@@ -31,7 +31,9 @@ func withOwnershipNames(t *testing.T, names ownership.Config) *externalDNS {
 	})
 	names.Registry, names.TXTOwnerID = "txt", "me"
 	dns.webhookRegistry = ownership.New(names)
-	dns.configure(t, one())
+	s := one()
+	s.names.Exclusive = new(false) // otherwise, names with an underscore already belong to the owner of their host
+	dns.configure(t, s)
 	return dns
 }
 

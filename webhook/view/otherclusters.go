@@ -56,7 +56,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 	switch result {
 	case exclusive.Refused: // another cluster has the name, and this one does not publish it in the view yet
 		o.noteOccupied(holders)
-		return o.errOfAnotherCluster(rival)
+		return o.errOfAnotherCluster(record.Name, ownership.Namespace(object), rival)
 	case exclusive.Contested: // both clusters already publish the name
 		o.noteContested(record, object, rival)
 		return nil
@@ -71,15 +71,19 @@ func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) erro
 	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: sharing.Share}
 	holders := o.holdersFor(record, x.Namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
-		return o.errOfAnotherCluster(rival)
+		return o.errOfAnotherCluster(record.Name, x.Namespace, rival)
 	}
 	return o.checkOwnerIsReadable(record.Name, holders)
 }
 
 var errOtherCluster = errors.New("the name belongs to another cluster")
 
-func (o *otherClusters) errOfAnotherCluster(rival exclusive.Holder) error {
-	return fmt.Errorf("%w: %s. To publish it here, %s", errOtherCluster, rival, adviceForTakenName(o.views.ByName[rival.View]))
+func (o *otherClusters) errOfAnotherCluster(name, namespace string, rival exclusive.Holder) error {
+	advice := adviceForTakenName(o.views.ByName[rival.View])
+	if hasOnlyBaseHost := rival.Name != name; hasOnlyBaseHost {
+		advice = o.rules.AdviceToShare(name, namespace, rival.Namespace)
+	}
+	return fmt.Errorf("%w: %s. To publish it here, %s", errOtherCluster, rival, advice)
 }
 
 // adviceForTakenName returns what users can do about a name that another running cluster has in a view.
@@ -97,6 +101,9 @@ func adviceForTakenName(v *zones.View) string {
 func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []exclusive.Holder {
 	holders := o.holdersOf(record.Name)
 	for _, host := range policy.BaseHosts(record.Name) {
+		if policy.IsWildcardOf(record.Name, host) && len(holders) > 0 { // it stays with the cluster that had it first
+			break
+		}
 		if ofHost := o.holdersOf(host); len(ofHost) > 0 {
 			holders = append(holders, ofHost...)
 			break

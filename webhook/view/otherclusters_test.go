@@ -75,10 +75,10 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 func TestAContestedNameStaysWithAWarning(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
 		first.request("hr internal payroll 10.1.0.1")
-		second.names.Exclusive = false
+		second.names.Exclusive = new(false)
 		second.reload()
 		second.request("dev public payroll 10.2.0.1")
-		second.names.Exclusive = true
+		second.names.Exclusive = new(true)
 		second.reload()
 		runSpokes(time.Minute, second)
 		first.request("hr internal payroll 10.1.0.2")

@@ -105,7 +105,7 @@ func TestARecordThatIsInTheWayIsReadAgain(t *testing.T) {
 func TestAnOwnershipRecordWithoutItsRecordIsReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSpokes(t, "spoke-1")[0]
-		s.names.Exclusive = false
+		s.names.Exclusive = new(false)
 		leftover := &backend.RRset{
 			Key: backend.Key{Name: "_owner-a.crm.example.org", Type: "TXT"}, TTL: time.Minute,
 			Values: []string{"heritage=external-dns,external-dns/owner=spoke-2"},
@@ -172,7 +172,7 @@ func TestACommandWaitsForTheZonesOfItsNames(t *testing.T) {
 					v.Backend = listsLater{v.Backend, time.Now().Add(time.Minute)}
 				}
 			}
-			s.names.Exclusive = false
+			s.names.Exclusive = new(false)
 			s.reload()
 			s.requestFor(time.Second, "a public shop 10.1.0.1")
 			s.expect("shop", want, "10.1.0.1")

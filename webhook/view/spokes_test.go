@@ -45,7 +45,7 @@ func startSpokes(t *testing.T, owners ...string) (all []*spoke) {
 	for i, owner := range owners {
 		flags := externaldns.Config{TXTOwnerID: owner, TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}}
 		s := &spoke{
-			externalDNS: newExternalDNS(t, one(), flags), t: t, cluster: string(rune('a' + i)), names: policy.Names{Exclusive: true},
+			externalDNS: newExternalDNS(t, one(), flags), t: t, cluster: string(rune('a' + i)), names: policy.Names{Exclusive: new(true)},
 			ownership: ownership.Config{Registry: "txt", TXTOwnerID: owner, TXTPrefix: prefix}, wrap: func(*view.View) {},
 		}
 		s.zones = zones

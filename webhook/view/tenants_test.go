@@ -92,7 +92,7 @@ func answersDespite(t *testing.T, hostile []object, hostileFirst, sharesAll bool
 		zone.Put("example.org", r)
 	}
 	s := one()
-	s.names.Exclusive = true
+	s.names.Exclusive = new(true)
 	s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 	if !sharesAll {
 		s.views[0].Rules[0].Match.Hosts = []string{"shop.example.org"}

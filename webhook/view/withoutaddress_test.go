@@ -245,7 +245,7 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := ingressFor("", "www.example.org")
 		keep := policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Keep}
-		dns := hubForAll(t, policy.Names{Exclusive: true}, nil, keep)
+		dns := hubForAll(t, policy.Names{Exclusive: new(true)}, nil, keep)
 		route := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "ingressroute", Namespace: "a", Name: "www"}, Hosts: other.claim.Hosts, WithoutAddress: other.claim.Hosts,
 		}}

@@ -16,7 +16,7 @@ import (
 func TestListedHostIsPublishedWithoutObject(t *testing.T) {
 	for name, names := range map[string]policy.Names{
 		"unrestricted": {},
-		"restricted":   {Exclusive: true, Allow: []policy.Grant{{Namespaces: []string{"*"}, Hosts: []string{"www.example.org"}}}},
+		"restricted":   {Exclusive: new(true), Allow: []policy.Grant{{Namespaces: []string{"*"}, Hosts: []string{"www.example.org"}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

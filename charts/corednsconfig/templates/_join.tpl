@@ -94,7 +94,6 @@ externalDNS:
   txtOwnerId: <cluster.name>
   txtWildcardReplacement: star
 config:
-  names: {exclusive: true}
   views:
     internal:
       zones: {{ toJson $zones }}

@@ -9,7 +9,6 @@ webhook:
     - {secretName: tsig, mountPath: /etc/tsig}
     - {secretName: dns-ca, mountPath: /etc/dns}
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       public:
         zones: [example.org]

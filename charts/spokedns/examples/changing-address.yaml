@@ -10,13 +10,11 @@ webhook:
   secrets:
     - {secretName: gandi, mountPath: /etc/gandi}
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       public:
         zones: [home.example.org]
         backend:
           gandi: {personalAccessTokenFile: /etc/gandi/token}
-        addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}

@@ -23,7 +23,6 @@ webhook:
       public:
         zones: [example.org]
         backend: {chain: {provider: cloudflare}}
-        addresses: public # never a private address
         rules: # set your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {gateways: [network/external]}, action: rewrite, target: site}

@@ -8,7 +8,6 @@ webhook:
     # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:
@@ -17,7 +16,6 @@ webhook:
           route53:
             zoneType: public
             roles: ["arn:aws:iam::444455556666:role/dns"]
-        addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}

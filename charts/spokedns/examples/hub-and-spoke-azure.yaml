@@ -8,7 +8,6 @@ webhook:
     # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:
@@ -18,7 +17,6 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: public
-        addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}

@@ -8,7 +8,6 @@ webhook:
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:

@@ -12,7 +12,6 @@ webhook:
   secrets:
     - {secretName: etcd-client, mountPath: /etc/etcd-client}
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       internal:
         zones: [workload01.openmcp.cluster]

@@ -21,7 +21,6 @@ webhook:
     - {secretName: public-dns-tsig, mountPath: /etc/public-dns}
     - {secretName: internal-dns-tsig, mountPath: /etc/internal-dns}
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       public:
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: public-dns}}}

@@ -7,7 +7,6 @@ webhook:
     # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       public:
         zones: [example.org]

@@ -10,7 +10,6 @@ webhook:
       args: ["--pdns-server=http://pdns.example.org:8081"]
       env: [{name: EXTERNAL_DNS_PDNS_API_KEY, valueFrom: {secretKeyRef: {name: powerdns, key: key}}}]
   config:
-    names: {exclusive: true} # each name belongs to one namespace
     views:
       public:
         zones: [example.org]

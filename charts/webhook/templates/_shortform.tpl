@@ -78,7 +78,7 @@
 {{- end }}
 
 {{- /* Adds the user's rules (.own), and then those of customIP. A last rule without a match replaces the one for all other names. The
-excluded classes are an exception to its rewrite, so they get no rule if it has another action. */ -}}
+excluded classes and internal Services are exceptions to its rewrite, so they get no rule if it has another action. */ -}}
 {{- define "webhook.addRules" -}}
 {{- $values := .root.Values -}}
 {{- $rules := .own | default list -}}
@@ -109,6 +109,9 @@ excluded classes are an exception to its rewrite, so they get no rule if it has 
 {{- end -}}
 {{- with $values.hosts -}}
 {{- $rules = append $rules (dict "name" "hosts" "match" (dict "hosts" .) "action" "rewrite" "target" "custom-ip" "evenWithoutObject" true) -}}
+{{- end -}}
+{{- if eq (toString $last.action) "rewrite" -}}
+{{- $rules = append $rules (dict "name" "internal" "match" (dict "internal" true) "action" "drop") -}}
 {{- end -}}
 {{- $rules = append $rules $last -}}
 {{- end -}}

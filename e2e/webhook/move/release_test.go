@@ -99,15 +99,18 @@ func (r *release) moveCredentialsToSecrets(args, variables []string, tsigSecretN
 
 const withoutDelays = "config.rails.deleteAfter=0s,config.rails.keepAddresses=0s"
 
+// likeExternalDNS are the values that the guide names for two intended differences.
+const likeExternalDNS = "config.names.exclusive=false,config.names.fromCertificates=true"
+
 // render renders the chart with the converted values, and sets r.pod and r.configFile. It changes the values in two ways: it passes the
-// settings to Helm's --set, and lifts the rate limit of Route 53.
+// settings and likeExternalDNS to Helm's --set, and lifts the rate limit of Route 53.
 func (r *release) render(settings string) {
 	var values struct{ Webhook json.RawMessage }
 	check(r.t, yaml.Unmarshal([]byte(r.values), &values))
 	unlimited := strings.ReplaceAll(string(values.Webhook), `"route53":{`, `"route53":{"requestsPerSecond":1000,`)
 	helm := must(stack.Tool("helm"))(r.t)
 	rendered := r.run(nil, helm, "template", "dns", filepath.Join(stack.Root(), "charts", "webhook"), "-n", "dns",
-		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", settings,
+		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", settings, "--set", likeExternalDNS,
 		"--show-only=templates/configmap.yaml", "--show-only=templates/deployment.yaml")
 	if rendered.status != 0 {
 		r.fail(changesNothing, "the chart refuses the values: %s", rendered.stderr)

@@ -7,6 +7,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// IsPublic implements backend.Audience.
+func (b *Backend) IsPublic(zone string) bool { return b.service.Found(zone).kind == public }
+
 // Inspect implements backend.Inspector.
 func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
 	h := backend.Hosting{Identity: b.service.config.Auth.describe()}

@@ -142,4 +142,8 @@ func (c Config) password() (string, error) {
 func (Config) LearnsZones() {}
 
 // HasOnlyPublicZones reports whether the provider is known to have no private zones.
-func (c Config) HasOnlyPublicZones() bool { return c.Provider == "cloudflare" }
+func (c Config) HasOnlyPublicZones() bool {
+	const services = "akamai azure azure-dns civo cloudflare desec digitalocean dnsimple exoscale gandi godaddy hetzner ionos linode ovh " +
+		"porkbun scaleway transip"
+	return slices.Contains(strings.Fields(services), c.Provider)
+}

@@ -13,6 +13,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// IsPublic implements backend.Audience.
+func (b *Backend) IsPublic(zone string) bool {
+	z := b.account.Found(zone)
+	return z.id != "" && !z.private
+}
+
 // Inspect implements backend.Inspector.
 func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
 	h := backend.Hosting{Identity: b.account.identity(ctx)}

@@ -195,7 +195,8 @@ status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
 			label: "service/a/s",
 			want: claim.Claim{
 				Hosts: []string{"in.example.org", "out.example.org"}, Targets: []string{"10.0.0.1", "10.96.0.1"},
-				HostTargets: map[string][]string{"in.example.org": {"10.96.0.1"}, "out.example.org": {"10.0.0.1"}},
+				HostTargets:   map[string][]string{"in.example.org": {"10.96.0.1"}, "out.example.org": {"10.0.0.1"}},
+				InternalHosts: []string{"in.example.org"},
 			},
 		},
 		"service: external addresses beat the status": {
@@ -224,7 +225,58 @@ kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: ClusterIP, clusterIP: None}`,
 			label: "service/a/s",
-			want:  claim.Claim{Hosts: []string{"s.example.org"}},
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, IsInternal: true},
+		},
+		"service: an internal load balancer": {
+			objects: `
+apiVersion: v1
+kind: Service
+metadata:
+  name: s
+  namespace: a
+  annotations: {external-dns.kubernetes.io/hostname: s.example.org, networking.gke.io/load-balancer-type: Internal}
+spec: {type: LoadBalancer}
+status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"10.0.0.1"}, IsInternal: true},
+		},
+		"service: a load balancer that is declared not to be internal": {
+			objects: `
+apiVersion: v1
+kind: Service
+metadata:
+  name: s
+  namespace: a
+  annotations: {external-dns.kubernetes.io/hostname: s.example.org, service.beta.kubernetes.io/azure-load-balancer-internal: "false"}
+spec: {type: LoadBalancer}
+status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"10.0.0.1"}},
+		},
+		"service: an internal load balancer with a target of its own": {
+			objects: `
+apiVersion: v1
+kind: Service
+metadata:
+  name: s
+  namespace: a
+  annotations:
+    external-dns.kubernetes.io/hostname: s.example.org
+    external-dns.kubernetes.io/target: 203.0.113.7
+    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+spec: {type: LoadBalancer}`,
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"203.0.113.7"}},
+		},
+		"ingress: a solver of cert-manager": {
+			objects: `
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: s, namespace: a, labels: {acme.cert-manager.io/http01-solver: "true"}}
+spec: {rules: [{host: s.example.org}]}
+status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
+			label: "ingress/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"10.0.0.1"}, IsSolver: true, HasDefaultClass: true},
 		},
 		"service: only a cluster IP": {
 			objects: `

@@ -73,6 +73,9 @@ type meta struct {
 
 func (m *meta) key() key { return key{intern(m.Namespace), m.Name} }
 
+// solverLabel marks the Ingresses and HTTPRoutes that cert-manager creates for HTTP-01 challenges.
+const solverLabel = "acme.cert-manager.io/http01-solver"
+
 // baseClaim returns a claim with the metadata of an object.
 func (r *reader) baseClaim(kind string, m *meta) *claim.Claim {
 	c := &claim.Claim{
@@ -81,6 +84,7 @@ func (r *reader) baseClaim(kind string, m *meta) *claim.Claim {
 		Annotations:   r.annotations(m),
 		Created:       m.CreationTimestamp,
 		IsTerminating: !m.DeletionTimestamp.IsZero(),
+		IsSolver:      m.Labels[solverLabel] == "true",
 	}
 	labels, annotations := r.ignored(m.Labels, c.Labels), r.ignored(m.Annotations, c.Annotations)
 	if labels != nil || annotations != nil {

@@ -24,6 +24,7 @@ type serviceSpec struct {
 	ExternalIPs  []string          `json:"externalIPs"`
 	ExternalName string            `json:"externalName"`
 	Selector     map[string]string `json:"selector"`
+	Class        string            `json:"loadBalancerClass"`
 }
 
 // readService reads a Service. The hostname annotation publishes the address of the load balancer, and internal-hostname publishes the
@@ -56,6 +57,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	}
 	if !r.isIgnored(m) {
 		r.setServiceHosts(c, m, public, internal)
+		r.setInternal(c, m, spec)
 	}
 	if len(c.Hosts) > 0 && public == nil && cmp.Or(spec.Type, "ClusterIP") == "ClusterIP" && spec.ClusterIP != "None" {
 		c.IsUnexposed, c.ClusterIP = true, spec.ClusterIP

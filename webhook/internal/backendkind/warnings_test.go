@@ -9,40 +9,70 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-func TestUnrestrictedPublicViewGetsAWarning(t *testing.T) {
-	const azure = "azuredns: {subscriptions: [00000000-0000-0000-0000-000000000000], type: "
-	for view, wantWarning := range map[string]bool{
-		"name: public, backend: {memory: {}}":                                 true,
-		"name: public, backend: {memory: {}}, rules: []":                      true,
-		"name: public, backend: {memory: {}}, rules: [{action: keep}]":        false,
-		"name: public, backend: {memory: {}}, addresses: public":              false,
-		"name: main, backend: {memory: {}}":                                   false,
-		"name: main, backend: {gandi: {personalAccessTokenFile: /token}}":     true,
-		"name: main, backend: {route53: {zoneType: public}}":                  true,
-		"name: main, backend: {route53: {zoneType: private}}":                 false,
-		"name: main, backend: {clouddns: {projects: [dns-1234]}}":             true,
-		"name: internal, backend: {clouddns: {projects: [dns-1234]}}":         false,
-		"name: main, backend: {clouddns: {visibility: private}}":              false,
-		"name: main, backend: {route53: {}}":                                  true,
-		"name: main, backend: {chain: {provider: cloudflare}}":                true,
-		"name: main, backend: {chain: {provider: pihole}}":                    false,
-		"name: main, backend: {" + azure + "''}}":                             true,
-		"name: main, backend: {clouddns: {visibility: public}}":               true,
-		"name: main, backend: {" + azure + "public}}":                         true,
-		"name: main, backend: {" + azure + "private}}":                        false,
-		"name: main, backend: {" + azure + "public}}, addresses: [0.0.0.0/0]": false,
+func TestPublicZonesGetNoPrivateAddress(t *testing.T) {
+	const (
+		azure    = "azuredns: {subscriptions: [00000000-0000-0000-0000-000000000000], type: "
+		gandi    = "name: main, backend: {gandi: {personalAccessTokenFile: /token}}"
+		byClass  = ", rules: [{match: {ingressClasses: [nginx-internal]}, action: keep}"
+		never    = "never"
+		ifPublic = "unless the service shows that the zone is public"
+		always   = "always"
+		warned   = "with a warning"
+	)
+	for view, want := range map[string]string{
+		"name: public, backend: {memory: {}}":                                 warned,
+		"name: public, backend: {memory: {}}, rules: []":                      warned,
+		"name: public, backend: {memory: {}}, rules: [{action: keep}]":        always,
+		"name: public, backend: {memory: {}}, addresses: public":              never,
+		"name: main, backend: {memory: {}}":                                   always,
+		"name: main, backend: {route53: {zoneType: public}}":                  never,
+		"name: main, backend: {route53: {zoneType: private}}":                 always,
+		"name: main, backend: {clouddns: {projects: [dns-1234]}}":             ifPublic,
+		"name: internal, backend: {clouddns: {projects: [dns-1234]}}":         ifPublic,
+		"name: main, backend: {clouddns: {visibility: private}}":              always,
+		"name: main, backend: {route53: {}}":                                  ifPublic,
+		"name: main, backend: {chain: {provider: cloudflare}}":                never,
+		"name: main, backend: {chain: {provider: ovh}}":                       never,
+		"name: main, backend: {chain: {provider: pihole}}":                    always,
+		"name: main, backend: {" + azure + "''}}":                             ifPublic,
+		"name: main, backend: {clouddns: {visibility: public}}":               never,
+		"name: main, backend: {" + azure + "public}}":                         never,
+		"name: main, backend: {" + azure + "private}}":                        always,
+		"name: main, backend: {" + azure + "public}}, addresses: [0.0.0.0/0]": always,
+
+		gandi:                                    never,
+		gandi + ", addresses: [public, private]": always,
+		gandi + byClass + "]":                    never,
+		gandi + byClass + ", {action: rewrite, target: site}]":     never,
+		gandi + byClass + ", {action: rewrite, target: firewall}]": always,
 	} {
-		f, err := config.Decode("config", []byte("views: [{zones: [example.org], "+view+"}]"), backendkind.All())
+		const targets = "targets: {firewall: {static: [203.0.113.10]}, site: {wanIP: {}}}\nkubernetes: {enabled: true}\n"
+		f, err := config.Decode("config", []byte(targets+"views: [{zones: [example.org], "+view+"}]"), backendkind.All())
 		if err != nil {
-			t.Errorf("%s: %v", view, err)
-			continue
+			t.Fatalf("%s: %v", view, err)
 		}
-		warnings := errors.Join(f.Doubts()...)
-		if warned := warnings != nil && strings.Contains(warnings.Error(), "neither rules nor addresses"); warned != wantWarning {
-			t.Errorf("%s: %v, want a warning: %t", view, warnings, wantWarning)
+		rules, err := policy.New(f.Policy())
+		if err != nil {
+			t.Fatalf("%s: %v", view, err)
+		}
+		allows := func(isPublic bool) bool {
+			return len(rules.Allowed(f.Views[0].Name, isPublic, "A", []string{"10.0.0.1"})) > 0
+		}
+		got := always
+		switch {
+		case strings.Contains(fmt.Sprint(f.Doubts()), "neither rules nor addresses"):
+			got = warned
+		case !allows(false):
+			got = never
+		case !allows(true):
+			got = ifPublic
+		}
+		if got != want {
+			t.Errorf("%s: a private address is published %s, want %s", view, got, want)
 		}
 	}
 }

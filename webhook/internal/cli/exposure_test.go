@@ -253,9 +253,9 @@ func TestPlanSaysWhatBecomesPublic(t *testing.T) {
 func TestPlanWarnsOfAnInternalNameThatARoutePublishes(t *testing.T) {
 	const rules = "rules: [{match: {ingressClasses: [nginx-internal]}, action: drop}, {action: rewrite, target: hub}]"
 	for _, view := range []string{rules, rules + ", prefer: [httproute, ingress]"} {
-		got := planOf(t, shop+"---"+twoGateways, view)
+		got := planOf(t, strings.ReplaceAll(shop, "namespace: shop", "namespace: a")+"---"+twoGateways, view)
 		for _, want := range []string{
-			"Note: view public drops ingress/shop/admin, but publishes its name admin.example.org for httproute/a/admin\n",
+			"Note: view public drops ingress/a/admin, but publishes its name admin.example.org for httproute/a/admin\n",
 			`WARNING: views[0].rules[0].match.ingressClasses: "nginx-internal": view public drops Ingresses by class, but publishes all Services`,
 		} {
 			if !strings.Contains(got, want) {

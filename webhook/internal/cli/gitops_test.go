@@ -369,13 +369,12 @@ func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 func TestPlanOfPullRequests(t *testing.T) {
 	const older = "external-dns.alpha.kubernetes.io/"
 	www := ingressOf("a/www", noAnnotations, "nginx")
-	other := ingressOf("b/copy", noAnnotations, "nginx")
+	other := ingressOf("b/copy", "dns/target: 198.51.100.66", "nginx")
 	twoViews := "views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{action: drop}]}, " +
 		"{name: internal, zones: [example.org], backend: {memory: {}}}]\n"
 	chart := objectOf("HelmRelease/a/b", noAnnotations, "values: {ingress: {hosts: [b.example.org]}}")
 	checkPullRequests(t, map[string]pullRequest{
 		"another team's name": {
-			config:   "names: {exclusive: true}",
 			old:      www,
 			changed:  other + www,
 			flags:    "-o=markdown",
@@ -383,8 +382,13 @@ func TestPlanOfPullRequests(t *testing.T) {
 			want:     []string{"not allowed for ingress/b/copy"},
 			unwanted: []string{"refuse:"},
 		},
+		"two teams split a host by paths": {
+			old:      www,
+			changed:  www + ingressOf("b/paths", noAnnotations, "nginx"),
+			want:     []string{"1 unchanged"},
+			unwanted: []string{"not allowed"},
+		},
 		"two teams at once": {
-			config:  "names: {exclusive: true}",
 			changed: www + other,
 			status:  exitUnpublished,
 			want:    []string{"1 rejected for another object"},

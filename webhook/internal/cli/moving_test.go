@@ -227,7 +227,7 @@ func clusterOf(t *testing.T, manifests string) (kubeconfig string) {
 	objects, problems := manifest.Read(manifest.Input{
 		Paths:   []string{"-"},
 		Stdin:   strings.NewReader(manifests),
-		Address: netip.MustParseAddr("10.0.0.1"),
+		Address: netip.MustParseAddr("198.51.100.1"), // public zones get no private one
 	})
 	if len(problems) > 0 {
 		t.Fatal(problems)

@@ -13,12 +13,12 @@ func TestStrictPlanOnlyFailsForWhatTheChangeCauses(t *testing.T) {
 	// Each of these manifests has a problem, for which --strict fails if it is new.
 	held := ingressOf("a/www", "dns/webhook-view: none", "nginx")        // there is no such view
 	ignored := ingressOf("a/www", "dns/ttl: abc", "nginx")               // the TTL is invalid
-	denied := www + ingressOf("b/copy", noAnnotations, "nginx")          // with exclusive names, only one namespace may use the host
+	denied := www + ingressOf("b/copy", "dns/target: 10.9.9.9", "nginx") // only one namespace may use the host
 	waiting := edgeGateway() + routeOf("net/www", "name: edge, port: 1") // no listener has this port
 	misspelt := strings.Replace(www, "rules", "rule", 1)
 	variable := strings.Replace(www, "www.example.org", `"www.${ZONE}"`, 1)
 
-	oldRules := "--diff=" + tempFile(t, "views.yaml", viewWith(defaultSettings))
+	oldRules := "--diff=" + tempFile(t, "views.yaml", viewWith(defaultSettings)+"\nnames: {exclusive: false}")
 	checkPullRequests(t, map[string]pullRequest{
 		"held": {
 			old:     held,
@@ -88,7 +88,7 @@ func TestStrictPlanOnlyFailsForWhatTheChangeCauses(t *testing.T) {
 		"another object": {
 			config:   exclusive,
 			old:      denied,
-			changed:  denied + ingressOf("c/copy", noAnnotations, "nginx"),
+			changed:  denied + ingressOf("c/copy", "dns/target: 10.9.9.9", "nginx"),
 			status:   exitUnpublished,
 			unwanted: []string{asBefore},
 		},

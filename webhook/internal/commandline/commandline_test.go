@@ -123,6 +123,10 @@ func TestClassicEnvironmentOfTheHubAndSpokeOperator(t *testing.T) {
           ingressClasses:
             - nginx-internal
         action: keep
+      - name: internal
+        match:
+          internal: true
+        action: drop
       - name: everything
         action: rewrite
         target: custom-ip

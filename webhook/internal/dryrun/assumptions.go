@@ -149,7 +149,7 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 	}
 
 	for _, a := range candidates {
-		forbidsIt := func(v config.View) bool { return len(rules.Allowed(v.Name, "A", []string{a.String()})) == 0 }
+		forbidsIt := func(v config.View) bool { return len(rules.Allowed(v.Name, false, "A", []string{a.String()})) == 0 }
 		if !slices.ContainsFunc(views, forbidsIt) {
 			return a
 		}

@@ -248,7 +248,7 @@ func (s *Server) readStateOnStandby(ctx context.Context) {
 // succeeded.
 func (s *Server) followLeader(ctx context.Context) error {
 	isFirst := !s.state.isFollowed.Load()
-	if s.state.Lease == nil || !isFirst && !s.Configuration().Names.Exclusive {
+	if s.state.Lease == nil || !isFirst && !s.Configuration().Names.AreExclusive() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())

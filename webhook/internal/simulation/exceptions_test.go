@@ -477,7 +477,7 @@ func (r *run) contests(m moment, host string) bool {
 	isByKnownFilter := r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown
 	isIgnored := r.Exclusion == byRefusal || isByKnownFilter
 	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
-	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
+	return m.config.Names.AreExclusive() && slices.ContainsFunc(all, func(o object) bool {
 		isOnlyOneAPod := (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
 		return o.Namespace != all[0].Namespace || isOnlyOneAPod
 	})

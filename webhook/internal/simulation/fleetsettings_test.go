@@ -69,7 +69,7 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 			{Name: "public", Server: publicServer, Rules: []policy.Rule{public, {Action: policy.Drop}}},
 		},
 		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
-		Names:   policy.Names{Exclusive: c.Exclusive}, Overrides: policy.Overrides{Share: new(true)},
+		Names:   policy.Names{Exclusive: &c.Exclusive}, Overrides: policy.Overrides{Share: new(true)},
 	})
 	f.Views[internalServer].Zones = []string{parentZone}
 	f.Rails.LeaveOutAfter = leaveOutAfter

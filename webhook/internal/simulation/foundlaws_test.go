@@ -141,7 +141,7 @@ func missingInformationHistories() map[string]*history {
 			then(beginExternalDNSLag(), begin(objectMissing, "inner")),
 
 		"a name stays with the namespace to which it has moved": withoutRules().
-			where(func(h *history) { h.Config.Names.Exclusive = true }).
+			where(func(h *history) { h.Config.Names.Exclusive = new(true) }).
 			withObjects(public).
 			then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
 	})
@@ -342,7 +342,7 @@ func excludedHistories() map[string]*history {
 			withView("internal", toHubEvenWithoutAddress()).
 			withObjects(public, wwwWithoutAddress("o2")).
 			where(func(h *history) {
-				h.Config.Names.Exclusive = true
+				h.Config.Names.Exclusive = new(true)
 				h.Objects[1].Namespace = "b"
 			}).
 			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(wwwWithoutAddress("o1"))}),

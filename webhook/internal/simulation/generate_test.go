@@ -106,6 +106,9 @@ func (g *generator) drawFieldsOfKind(o *object) {
 	}
 
 	o.NodePort = o.Kind == "service" && g.Exclusion != byAddressRule && g.chance(20) && !g.Installation.ForceDefault
+	if o.Kind == "service" && g.exposure.chance(30) {
+		o.Annotations["networking.gke.io/load-balancer-type"] = "Internal"
+	}
 	supportsTemplate := o.Kind == "ingress" || o.Kind == "service"
 	o.Templated = g.Installation.Template && supportsTemplate && g.chance(60)
 

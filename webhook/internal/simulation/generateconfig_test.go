@@ -188,6 +188,7 @@ func (g *generator) match() (m policy.Match) {
 			policy.Match{LabelFilter: pick(e, "tier in (front, back)", "tier!=front", "!tier")},
 			policy.Match{AnnotationFilter: pick(e, "team", "team notin (red)")},
 			policy.Match{GatewayLabelFilter: pick(e, "gateway=outer", "gateway!=outer")},
+			policy.Match{Internal: new(e.chance(50))},
 			policy.Match{ServiceTypes: []string{pick(e, "LoadBalancer", "ClusterIP")}})
 	}
 	return m
@@ -261,12 +262,20 @@ func (g *generator) addView(c *configuration) {
 	c.Views = append(c.Views, v)
 }
 
+// exclusive returns the setting names.exclusive: false with a probability in percent, and otherwise its default.
+func (g *generator) exclusive(percent int) *bool {
+	if g.chance(percent) {
+		return new(false)
+	}
+	return nil
+}
+
 func (g *generator) names() policy.Names {
-	n := policy.Names{Exclusive: g.chance(20), KnownClasses: g.chance(20)}
+	n := policy.Names{Exclusive: g.exclusive(20), KnownClasses: g.chance(20), FromCertificates: g.exposure.chance(15)}
 	if g.chance(10) {
 		n.Allow = []policy.Grant{
 			{Namespaces: []string{"a"}, Hosts: []string{"*"}},
-			{NamespaceLabels: map[string]string{"tenant": "*"}, Hosts: some(g, 1, g.hosts...), Shared: n.Exclusive && g.chance(50)},
+			{NamespaceLabels: map[string]string{"tenant": "*"}, Hosts: some(g, 1, g.hosts...), Shared: n.AreExclusive() && g.chance(50)},
 		}
 	}
 	return n
@@ -323,7 +332,7 @@ func (g *generator) reloaded(before configuration) *configuration {
 					g.addView(c)
 				}
 			},
-			func() { c.Names.Exclusive, c.Names.KnownClasses = g.chance(50), g.chance(30) },
+			func() { c.Names.Exclusive, c.Names.KnownClasses = g.exclusive(50), g.chance(30) },
 		)
 		apply()
 		if g.exposure.chance(20) {

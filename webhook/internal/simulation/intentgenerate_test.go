@@ -36,7 +36,7 @@ func generateIntents(seed uint64) *intentHistory {
 			KeepAddresses:  pick(g, 100*time.Second, 3*time.Minute),
 			LeaveOutAfter:  5 * time.Minute,
 		},
-		Rewrites: g.chance(50), ListsPublic: g.chance(25), Exclusive: g.chance(20),
+		Rewrites: g.chance(50), ListsPublic: g.chance(25), Exclusive: g.chance(80),
 	}
 
 	kinds := some(g, pick(g, 1, 2, 2), "ingress", "ingress", "service", "service", "httproute", "crd")

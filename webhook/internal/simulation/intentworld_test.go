@@ -41,7 +41,7 @@ func (s spec) teamUnless(m mistake) string {
 func (h *intentHistory) configuration(s spec) configuration {
 	const ttl = 10 * time.Second
 	public := viewSettings{Name: "public", Server: publicSide, TTL: ttl, Rules: h.publicRules(s)}
-	c := configuration{Rails: &h.Rails, Names: policy.Names{Exclusive: h.Exclusive}}
+	c := configuration{Rails: &h.Rails, Names: policy.Names{Exclusive: &h.Exclusive}}
 	if h.Rewrites {
 		public.Addresses = policy.Addresses{"public"}
 		c.Targets = map[string]policy.Target{"hub": {Static: []string{s.hubAddress()}}}

@@ -152,7 +152,7 @@ func (r *podsRun) compare(ctx context.Context, w world, alone *settled) {
 		for _, p := range append(r.running[:], r.added) {
 			answers = append(answers, p.server.records().at(host).String())
 		}
-		if !w.config.Names.Exclusive { // then even a pod without the Lease agrees
+		if !w.config.Names.AreExclusive() { // then even a pod without the Lease agrees
 			answers = append(answers, alone.records[name{permanentServer, host}].String())
 		}
 		if len(slices.Compact(slices.Clone(answers))) > 1 {
@@ -184,7 +184,7 @@ func (r *podsRun) checkGap(_ int, before, after records) {
 	defer r.stateMu.Unlock()
 	for _, host := range r.hosts {
 		mayLackIt := func(s *settled) bool {
-			isContested := s.config.Names.Exclusive && len(moment{world: s.world}.requesting(host)) > 1 // it can have another owner
+			isContested := s.config.Names.AreExclusive() && len(moment{world: s.world}.requesting(host)) > 1 // it can have another owner
 			return isContested || !s.records[name{permanentServer, host}].hasAddress()
 		}
 		if before.at(host).hasAddress() && !after.at(host).hasAddress() && !slices.ContainsFunc(r.recent, mayLackIt) {

@@ -37,7 +37,7 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 			check := &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
 			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: "edge"}, Check: check}
 		}),
-		"older object of another team": withoutRules().withObjects(front, rival).where(func(h *history) { h.Config.Names.Exclusive = true }).
+		"older object of another team": withoutRules().withObjects(front, rival).where(func(h *history) { h.Config.Names.Exclusive = new(true) }).
 			then(step{Put: new(ingress("o1", shop, "10.1.0.1"))}, step{Restart: true}, loses("o1"), loses("o2")),
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,7 @@ func generatePods(seed uint64) *history {
 	// The owner of a contested name is all that pods must remember, so it needs more histories than generate gives it.
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 2)), history: h}
 	if older := h.Objects[0]; g.chance(25) && !older.Excluded {
-		h.Config.Names.Exclusive = true
+		h.Config.Names.Exclusive = new(true)
 		owner := g.inOtherNamespace(older)
 		owner.Name, owner.Addresses = "o150", []string{"10.1.0.150"}
 		h.Objects[0].Hosts = []string{"other." + parentZone}

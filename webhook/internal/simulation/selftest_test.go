@@ -37,6 +37,7 @@ func notGenerated() map[string]string {
 		"dryRun":                         "nothing is written",
 		"kubernetes.enabled":             "without objects, decisions depend on the label that external-dns chooses at random",
 		"targets.check.https":            "only the request differs from tcp",
+		"views.-":                        "it is no setting: it follows from backends that know whether a zone is public",
 		"targets.wanIP.detect":           "it queries servers on the Internet",
 	}
 }

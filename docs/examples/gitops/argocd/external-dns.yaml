@@ -24,7 +24,6 @@ spec:
           txtOwnerId: spoke-1
           txtWildcardReplacement: star
         config:
-          names: {exclusive: true} # each name belongs to one namespace
           views:
             internal:
               zones: [spoke-1.openmcp.cluster]

@@ -18,7 +18,7 @@ import (
 // The search finds most annotations in several ways, so that it still works after a refactoring.
 func TestListsHaveEveryAnnotationThatTheCodeReads(t *testing.T) {
 	listed := annotation.Names(slices.Concat(annotation.Overrides(), annotation.OfExternalDNS(), annotation.OfProviders(),
-		annotation.OfControllers(), annotation.OfOtherOperators()))
+		annotation.OfControllers(), annotation.OfLoadBalancers(), annotation.OfOtherOperators()))
 	read := annotationsIn(parseCode(t, "claim", "policy", "view", "internal/compat/emissary"))
 	for _, name := range read {
 		if !slices.Contains(listed, name) {

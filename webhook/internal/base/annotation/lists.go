@@ -133,6 +133,29 @@ func OfControllers() []Annotation {
 	}
 }
 
+// OfLoadBalancers returns the annotations by which a Service asks its cloud for an internal load balancer, with their full keys.
+func OfLoadBalancers() (all []Annotation) {
+	const beta, enabled = "service.beta.kubernetes.io/", "`true`"
+	for _, a := range [][3]string{
+		{"Alibaba Cloud", beta + "alibaba-cloud-loadbalancer-address-type", "`intranet`"},
+		{"AWS", beta + "aws-load-balancer-scheme", "`internal`"},
+		{"AWS", beta + "aws-load-balancer-internal", enabled},
+		{"Azure", beta + "azure-load-balancer-internal", enabled},
+		{"DigitalOcean", beta + "do-loadbalancer-network", "`INTERNAL`"},
+		{"Google Cloud", "networking.gke.io/load-balancer-type", "`Internal`"},
+		{"Google Cloud", "cloud.google.com/load-balancer-type", "`Internal`"},
+		{"Hetzner", "load-balancer.hetzner.cloud/disable-public-network", enabled},
+		{"IBM Cloud", "service.kubernetes.io/ibm-load-balancer-cloud-provider-ip-type", "`private`"},
+		{"OpenStack", beta + "openstack-internal-load-balancer", enabled},
+		{"Oracle Cloud", beta + "oci-load-balancer-internal", enabled},
+		{"Oracle Cloud", "oci-network-load-balancer.oraclecloud.com/internal", enabled},
+		{"Scaleway", beta + "scw-loadbalancer-private", enabled},
+	} {
+		all = append(all, Annotation{Name: a[1], Value: a[2], Effect: "On a Service in " + a[0] + ": rules match it with `internal: true`."})
+	}
+	return all
+}
+
 // OfOtherOperators returns the annotations of the operators that spokedns can replace, with their full keys.
 func OfOtherOperators() []Annotation {
 	return []Annotation{

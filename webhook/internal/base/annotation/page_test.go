@@ -31,7 +31,7 @@ func TestPageIsCurrent(t *testing.T) {
 	checkTable(t, pagePath, "overrides", table(t, prefix, annotation.Overrides()))
 	checkTable(t, pagePath, "external-dns", table(t, prefix, annotation.OfExternalDNS()))
 	checkTable(t, pagePath, "providers", table(t, prefix, annotation.OfProviders()))
-	checkTable(t, pagePath, "controllers", table(t, "", annotation.OfControllers()))
+	checkTable(t, pagePath, "controllers", table(t, "", append(annotation.OfControllers(), annotation.OfLoadBalancers()...)))
 
 	byOperator := map[string][]annotation.Annotation{}
 	for _, a := range annotation.OfOtherOperators() {

@@ -31,7 +31,7 @@ views:
 
 	// want is a part of the output, which is followed by "error: " and the error.
 	for _, c := range []struct{ mode, endpoint, token, want string }{
-		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "own targets\nerror: <nil>"},
+		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "are published: public\nerror: <nil>"},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: nothingReported},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "error: view public: gandi"},
 		{mode: "warn", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "WARNING: view public: gandi"},

@@ -95,6 +95,7 @@ func (c *conversion) convert() {
 		in.convertPod()
 		in.convertMonitoring()
 	}
+	c.allowPrivateAddresses()
 	for _, v := range c.views { // by name, so that another values file can change single settings
 		c.values.set("config.views."+v.name, v.values())
 	}
@@ -106,17 +107,22 @@ func (c *conversion) convert() {
 }
 
 func (c *conversion) validateConfiguration() {
+	if _, err := c.configuration(); err != nil && len(c.problems) == 0 { // otherwise, it would report the known problems a second time
+		c.problems = append(c.problems, "The configuration is invalid. Correct it in the values: "+err.Error())
+	}
+}
+
+// configuration returns what the webhook makes of the values.
+func (c *conversion) configuration() (*config.File, error) {
 	file := tree{}
 	settings, _ := c.values["config"].(tree)
 	maps.Copy(file, settings)
 	file["views"] = c.viewList()
 	text, err := json.Marshal(file)
-	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
-		_, err = config.Decode("config", text, backendkind.All())
-	}
 	if err != nil {
-		c.problems = append(c.problems, "The configuration is invalid. Correct it in the values: "+err.Error())
+		return nil, err
 	}
+	return config.Decode("config", text, backendkind.All())
 }
 
 // problem reports what could not be converted.

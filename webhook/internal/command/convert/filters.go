@@ -77,6 +77,19 @@ func (in *instance) convertRanges(view, match tree) {
 	}
 }
 
+// allowPrivateAddresses keeps all addresses in the views that would only get public ones by default, because external-dns publishes them.
+func (c *conversion) allowPrivateAddresses() {
+	file, err := c.configuration()
+	if err != nil {
+		return // validateConfiguration reports it
+	}
+	for i, restricted := range file.Policy().Views {
+		if v := c.views[i]; v.settings["addresses"] == nil && (restricted.Addresses != nil || restricted.MayBePublic) {
+			v.settings["addresses"] = []string{"public", "private"}
+		}
+	}
+}
+
 func (in *instance) takeRanges(flag string) (all []netip.Prefix) {
 	for _, text := range in.takeAll(flag) {
 		if p, err := netip.ParsePrefix(text); err == nil { // external-dns ignores other values, too

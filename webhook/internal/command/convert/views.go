@@ -58,7 +58,7 @@ func (v newView) withZoneType(zoneType string) *newView {
 	const maxPrefixLength = 22 // leaves room for "-private"
 	prefix := fmt.Sprintf("%.*s", maxPrefixLength, v.name)
 	v.name = strings.TrimRight(prefix, "-") + "-" + zoneType
-	v.backend = maps.Clone(v.backend)
+	v.backend, v.settings = maps.Clone(v.backend), maps.Clone(v.settings)
 	v.backend["zoneType"] = zoneType
 	return &v
 }

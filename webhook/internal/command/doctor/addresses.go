@@ -12,7 +12,7 @@ import (
 func (z *zone) checkAddresses() {
 	found := finding.Summary{}
 	for _, r := range z.records {
-		allowed := z.rules.Allowed(z.view, r.Type, r.Values)
+		allowed := z.rules.Allowed(z.view, false, r.Type, r.Values)
 		if len(allowed) == len(r.Values) {
 			continue
 		}

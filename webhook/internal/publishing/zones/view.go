@@ -70,8 +70,8 @@ func (vs *Views) ViewOf(id string) (v *View, own string, ok bool) {
 }
 
 // Allowed returns an RRset without the addresses that the rules do not allow in the view, or nil if no value remains.
-func (v *View) Allowed(rules *policy.Policy, r *backend.RRset) *backend.RRset {
-	values := rules.Allowed(v.Name, r.Type, r.Values)
+func (v *View) Allowed(rules *policy.Policy, zone string, r *backend.RRset) *backend.RRset {
+	values := rules.Allowed(v.Name, backend.IsPublic(v.Backend, zone), r.Type, r.Values)
 	switch len(values) {
 	case len(r.Values):
 		return r

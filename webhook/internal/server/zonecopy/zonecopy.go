@@ -63,6 +63,9 @@ func (b *Backend) Backend() backend.Backend {
 // Limits implements backend.Backend.
 func (b *Backend) Limits() backend.Limits { return b.source.Limits() }
 
+// IsPublic implements backend.Audience.
+func (b *Backend) IsPublic(zone string) bool { return backend.IsPublic(b.source, zone) }
+
 // List implements backend.Backend.
 func (b *Backend) List(ctx context.Context, name string) ([]backend.RRset, error) {
 	z, err := b.zone(ctx, name)
