@@ -118,7 +118,7 @@ func allowedClaims(s *v1alpha1.DNSServer, claims []Claim) []Claim {
 func allowedByRules(rules []v1alpha1.NameRule, namespace, name string) (want string, ok bool) {
 	var names []string
 	for _, r := range rules {
-		if len(r.Namespaces) > 0 && !pattern.Any(pattern.ParseAll(r.Namespaces), namespace) {
+		if !appliesTo(r, namespace) {
 			continue
 		}
 		for _, n := range r.Names {
@@ -132,4 +132,8 @@ func allowedByRules(rules []v1alpha1.NameRule, namespace, name string) (want str
 		return "add a rule there for the namespace", false
 	}
 	return "must match " + someOf(names), false
+}
+
+func appliesTo(r v1alpha1.NameRule, namespace string) bool {
+	return len(r.Namespaces) == 0 || pattern.Any(pattern.ParseAll(r.Namespaces), namespace)
 }

@@ -22,6 +22,9 @@ type admission struct {
 	nameServers []string
 	// parts contains the accepted entries.
 	parts map[types.NamespacedName]backend.RRset
+	// repeats contains the entries that only request accepted values of another namespace.
+	repeats map[types.NamespacedName]backend.Key
+	holders *holders
 
 	atOrBelow map[string][]*entry // entries at or below each name, except for the apex
 	first     map[string]*entry   // the first entry at a name, which determines whether the name has a CNAME or other records
@@ -43,7 +46,7 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 		own: map[backend.Key]bool{}, sets: make(map[backend.Key]*rrset, entries),
 		atOrBelow: make(map[string][]*entry, entries), first: make(map[string]*entry, entries),
 		parts:     make(map[types.NamespacedName]backend.RRset, entries),
-		pointedTo: map[string]*entry{}, delegated: map[string][]string{},
+		pointedTo: map[string]*entry{}, delegated: map[string][]string{}, repeats: map[types.NamespacedName]backend.Key{},
 	}
 	for _, set := range own {
 		a.own[set.Key] = true
@@ -58,12 +61,14 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 func (a *admission) admit(e *entry) *Fault {
 	for _, check := range []func(*entry) *Fault{
 		a.checkOwn, a.checkTolerated, a.checkCNAME, a.checkTargets, a.checkBelowDelegation, a.checkDS, a.checkNewDelegation, a.checkSize,
+		a.checkHolder, // last, so that the grant in its message is enough
 	} {
 		if f := check(e); f != nil {
 			return f
 		}
 	}
 	a.add(e)
+	a.holders.claim(e)
 	return nil
 }
 
@@ -139,6 +144,31 @@ func (a *admission) checkTolerated(e *entry) *Fault {
 		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)
 	}
 	return nil
+}
+
+// checkHolder rejects records that affect a host of another namespace.
+func (a *admission) checkHolder(e *entry) *Fault {
+	if e.contested == nil {
+		return cmp.Or(a.holders.check(e), a.holders.checkGlue(e, a.delegated))
+	}
+	for _, typ := range competingTypes(e.key.Type) {
+		if set := a.sets[backend.Key{Name: e.key.Name, Type: typ}]; set != nil && set.objects[0].Namespace != e.id.Namespace {
+			return e.contested
+		}
+	}
+	return nil
+}
+
+// isRepeat reports whether a rejected entry at a host of another namespace has only values that are answered anyway.
+func (a *admission) isRepeat(e *entry, foreign []Foreign) bool {
+	if a.holders.check(e) == nil {
+		return false
+	}
+	answered := foreignValues(foreign, e.key)
+	if set := a.sets[e.key]; set != nil {
+		answered = set.values
+	}
+	return !slices.ContainsFunc(e.values, func(v string) bool { return !slices.Contains(answered, v) })
 }
 
 // checkCNAME rejects a CNAME and other records with the same name.
@@ -259,7 +289,7 @@ func (a *admission) checkSize(e *entry) *Fault {
 func (a *admission) wanted() Wanted {
 	w := Wanted{
 		Sets: make([]backend.RRset, 0, len(a.sets)), Of: make(map[backend.Key][]types.NamespacedName, len(a.sets)),
-		Delegated: map[backend.Key]bool{}, Parts: a.parts,
+		Delegated: map[backend.Key]bool{}, Parts: a.parts, Repeats: a.repeats,
 	}
 	for key, set := range a.sets {
 		slices.Sort(set.values)

@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -19,8 +20,12 @@ type History struct {
 	// Held contains the DNSRecords whose published version is kept even if the zone does not allow their namespace.
 	Held map[types.NamespacedName]bool
 	// Absent contains the DNSRecords that may still come to the zone. Their published version is kept like that of a held one, but only
-	// until a new DNSRecord requests its name.
+	// until a new DNSRecord that may replace it requests its name.
 	Absent map[types.NamespacedName]bool
+	// Foreign contains the RRsets of other programs, as ForeignIn returns them.
+	Foreign []Foreign
+	// Children contains the child zones, whose names belong to their namespaces.
+	Children Below
 }
 
 // precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins. The values start at -2, so that
@@ -46,8 +51,7 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 	entries = h.appendPublished(z, entries)
 	// Repeat after an object falls back to its published version, because that can conflict with entries that are already accepted.
 	for {
-		slices.SortFunc(entries, compareEntries)
-		accepted, conflicts := admitAll(own, entries)
+		accepted, conflicts := h.admitAll(own, entries, h.newHolders(z, own, entries, recs))
 		reverted := h.revertToPublished(z, entries, conflicts)
 		if len(reverted) == 0 {
 			maps.Copy(conflicts, faults) // if both versions of an object are rejected, report the fault of the current one
@@ -59,13 +63,35 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 	}
 }
 
-// admitAll adds the entries in order to the zone's own RRsets. Entries that are incompatible with earlier ones are returned as conflicts.
-func admitAll(own []backend.RRset, entries []*entry) (accepted *admission, conflicts map[types.NamespacedName]Fault) {
-	accepted = newAdmission(own, len(entries))
-	conflicts = map[types.NamespacedName]Fault{}
+// admitAll sorts the entries, and adds them to the zone's own RRsets. Entries that are incompatible with earlier ones are returned as
+// conflicts, and so are contested entries that stay.
+func (h History) admitAll(
+	own []backend.RRset, entries []*entry, holders *holders,
+) (accepted *admission, conflicts map[types.NamespacedName]Fault) {
 	for _, e := range entries {
-		if f := accepted.admit(e); f != nil {
+		if e.precedence == published {
+			e.contested = holders.check(e)
+		}
+	}
+	slices.SortFunc(entries, compareEntries)
+
+	accepted = newAdmission(own, len(entries))
+	accepted.holders = holders
+	conflicts = map[types.NamespacedName]Fault{}
+	var rejected []*entry
+	for _, e := range entries {
+		f := accepted.admit(e)
+		if f != nil {
+			rejected = append(rejected, e)
+		}
+		if f = cmp.Or(f, e.contested); f != nil {
 			conflicts[e.id] = *f
+		}
+	}
+	for _, e := range rejected {
+		if accepted.isRepeat(e, h.Foreign) {
+			accepted.repeats[e.id] = e.key
+			delete(conflicts, e.id)
 		}
 	}
 	return accepted, conflicts
@@ -111,7 +137,7 @@ func (h History) currentEntries(
 			faults[idOf(r)] = *f
 			continue
 		}
-		e.precedence = h.precedenceOf(e)
+		e.precedence, e.lastKey = h.precedenceOf(e), h.Published[e.id].Key
 		entries = append(entries, e)
 	}
 	return entries, faults
@@ -132,16 +158,18 @@ func (h History) precedenceOf(current *entry) precedence {
 // appendPublished appends the published version of each object that has no entry.
 func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry {
 	hasEntry := make(map[types.NamespacedName]bool, len(entries))
-	newTypes := map[string][]string{} // by name
+	newEntries := map[string][]*entry{} // by name
 	for _, e := range entries {
 		hasEntry[e.id] = true
 		if e.precedence == fresh && len(h.Absent) > 0 {
-			newTypes[e.key.Name] = append(newTypes[e.key.Name], e.key.Type)
+			newEntries[e.key.Name] = append(newEntries[e.key.Name], e)
 		}
 	}
 	for id, set := range h.Published {
-		replaces := func(newType string) bool { return Displaces(newType, set.Type) }
-		if hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newTypes[set.Name], replaces)) {
+		replaces := func(e *entry) bool {
+			return Displaces(e.key.Type, set.Type) && (e.id.Namespace == id.Namespace || h.isLeftover(z, id))
+		}
+		if hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newEntries[set.Name], replaces)) {
 			continue
 		}
 		if last := h.publishedEntry(z, id); last != nil {
@@ -149,6 +177,15 @@ func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry
 		}
 	}
 	return entries
+}
+
+// isLeftover reports whether an object is absent, and would not get its name back if it came.
+func (h History) isLeftover(z *v1alpha1.DNSZone, id types.NamespacedName) bool {
+	if !h.Absent[id] {
+		return false
+	}
+	_, isNameAllowed := allowsName(z, id.Namespace, h.Published[id].Name)
+	return !isNameAllowed || !Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
 }
 
 // publishedEntry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
@@ -159,6 +196,7 @@ func (h History) publishedEntry(z *v1alpha1.DNSZone, id types.NamespacedName) *e
 		return nil
 	}
 	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, targets: targetsOf(last.Type, last.Values), precedence: published}
+	e.lastKey, e.isLeftover = last.Key, h.isLeftover(z, id)
 	if _, ok := allowsName(z, id.Namespace, last.Name); !ok {
 		e.precedence = tolerated
 	}

@@ -26,6 +26,9 @@ type Wanted struct {
 	Delegated map[backend.Key]bool
 	// Parts contains what each DNSRecord contributes to its RRset.
 	Parts map[types.NamespacedName]backend.RRset
+	// Repeats contains the DNSRecords that only request what the holder of their name publishes. They have no part, so that they never
+	// count as published, and cannot keep the holder from changing its values.
+	Repeats map[types.NamespacedName]backend.Key
 }
 
 // Records returns the RRsets of a zone's valid DNSRecords, and the errors of the invalid DNSRecords. It assumes that nothing is published
@@ -41,12 +44,13 @@ func compareEntries(a, b *entry) int {
 	byAge := cmp.Or(a.created.Compare(b.created), trueFirst(a.answered, b.answered))
 	// Published entries are not ordered by age, because a restore from a backup changes the creation times. It is enough to check a,
 	// because byAge only matters if b has the same precedence.
-	if a.precedence == published {
+	if a.precedence == published && a.contested == nil {
 		byAge = 0
 	}
 	return cmp.Or(
 		// DS records come last: they need NS records, which may be younger, and they never conflict with other records.
 		trueFirst(a.key.Type != "DS", b.key.Type != "DS"),
+		trueFirst(a.contested == nil, b.contested == nil),
 		int(a.precedence-b.precedence),
 		byAge,
 		a.rank()-b.rank(),
@@ -107,6 +111,11 @@ type entry struct {
 	// answered is true if the servers answer the current version of the object.
 	answered   bool
 	precedence precedence
+	lastKey    backend.Key // of the object's published version; zero if it has none
+	// isLeftover is true for the published version of an absent object whose namespace the zone does not allow.
+	isLeftover bool
+	// contested says why a published entry may no longer use its host. It stays unless it changes an answer of another namespace.
+	contested *Fault
 }
 
 // read validates a DNSRecord by itself.

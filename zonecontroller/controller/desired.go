@@ -23,6 +23,7 @@ type desired struct {
 	records    map[backend.Key][]types.NamespacedName // the DNSRecords of an RRset
 	referrals  map[backend.Key]bool                   // only part of referrals, so never authoritative
 	parts      map[types.NamespacedName]backend.RRset // what each DNSRecord contributes
+	repeats    map[types.NamespacedName]backend.Key   // DNSRecords that only request what another namespace publishes
 	faults     map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
 	children   content.Below                          // child zones that share a server with this zone
 	hidden     map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
@@ -37,7 +38,7 @@ func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history conte
 	d := &desired{
 		zone:  keyOf(z),
 		index: make(map[backend.Key]int, len(own)+len(wanted.Sets)), sets: make([]backend.RRset, 0, len(own)+len(wanted.Sets)),
-		records: wanted.Of, parts: wanted.Parts, referrals: wanted.Delegated, faults: faults, children: children,
+		records: wanted.Of, parts: wanted.Parts, repeats: wanted.Repeats, referrals: wanted.Delegated, faults: faults, children: children,
 	}
 	for _, set := range own {
 		d.inZoneSpec = append(d.inZoneSpec, set.Key)

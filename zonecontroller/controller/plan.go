@@ -76,6 +76,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 // a name of another program keeps its published version. So the comparison is repeated until there are no more such corrections.
 func (r *reconciliation) compareUntilStable(children content.Below, contents [][]backend.RRset) (*plan, [][]backend.Change) {
 	history := r.state.owners.history(r.kept)
+	history.Foreign, history.Children = r.protectedFromTenants(contents), children
 	for {
 		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents)
 		if corrected := r.correctHistory(history, p, contents); !corrected {
@@ -83,6 +84,16 @@ func (r *reconciliation) compareUntilStable(children content.Below, contents [][
 		}
 		// correctHistory has changed the maps in history, so the next round has other desired RRsets.
 	}
+}
+
+// protectedFromTenants returns the RRsets of other programs, if the zone has DNSRecords of other namespaces. There are none before the
+// zone was first served: after the loss of a ledger, all RRsets look foreign, and their DNSRecords must get them back.
+func (r *reconciliation) protectedFromTenants(contents [][]backend.RRset) []content.Foreign {
+	isTenant := func(record v1alpha1.DNSRecord) bool { return record.Namespace != r.zone.Namespace }
+	if len(contents) == 0 || r.state.owners.isEmpty() || !slices.ContainsFunc(r.records, isTenant) {
+		return nil
+	}
+	return content.ForeignIn(contents[0], r.state.owners.has)
 }
 
 // addToLedger adds RRsets to the ledger if we publish them for the first time, and marks of copies.

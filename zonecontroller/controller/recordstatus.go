@@ -91,7 +91,14 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
 		rrset, hasPublishedVersion := plan.parts[keyOf(record)] // for a refused record, this is its last published version
 		f, refused := plan.faults[keyOf(record)]
+		repeated, isRepeat := plan.repeats[keyOf(record)]
 		switch {
+		case !refused && isRepeat:
+			outcome := plan.readiness(repeated, primaries)
+			if outcome.ready {
+				outcome.message = fmt.Sprintf("every primary answers it, because the namespace that has %s publishes the same values", repeated)
+			}
+			return outcome, "" // with a name, recoverPublishedVersions would take that RRset for its own
 		case !refused:
 			return plan.readiness(rrset.Key, primaries), rrset.Name
 		case hasPublishedVersion:

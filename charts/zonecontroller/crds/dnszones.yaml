@@ -107,9 +107,8 @@ spec:
                     (a.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(a.split(']')[0].substring(1))
                     && int(a.split(']:')[1]) <= 65535))
               childNamespaces:
-                description: |-
-                  ChildNamespaces lists other namespaces that may create child zones on this zone's servers; "*" allows all. Only servers with
-                  zoneNames enforce this restriction.
+                description: ChildNamespaces lists other namespaces that may create
+                  child zones on this zone's servers; "*" allows all.
                 items:
                   maxLength: 63
                   type: string
@@ -210,7 +209,7 @@ spec:
               recordNames:
                 description: |-
                   RecordNames restricts the names that DNSRecords of other namespaces may use. Names are relative to the zone; "@" is the apex.
-                  Default: all names.
+                  Default: all free names.
                 items:
                   description: NameRule allows namespaces to use names.
                   properties:
@@ -404,6 +403,68 @@ spec:
                   rule: '!has(self.matchExpressions) || self.matchExpressions.all(e,
                     (e.operator in [''In'', ''NotIn'']) == (has(e.values) && e.values.size()
                     > 0))'
+              sharedNames:
+                description: |-
+                  SharedNames lets DNSRecords add to names that belong to another namespace. By default, a name belongs to the namespace that has
+                  published it first, and the apex to the zone's namespace.
+                items:
+                  description: SharedName lets namespaces publish records at names
+                    of other namespaces. recordNamespaces and recordNames still apply.
+                  properties:
+                    names:
+                      description: 'Names are exact names, written as in a DNSRecord:
+                        "www", "@" for the apex, or "*.apps" for that wildcard. Default:
+                        all names.'
+                      items:
+                        maxLength: 254
+                        pattern: ^(@|([*]|[-A-Za-z0-9_/]+)([.][-A-Za-z0-9_/]+)*[.]?)$
+                        type: string
+                      maxItems: 128
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    namespaces:
+                      description: Namespaces that may add records; * matches any
+                        characters.
+                      items:
+                        maxLength: 63
+                        pattern: ^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?$
+                        type: string
+                      maxItems: 128
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    types:
+                      description: 'Types of the records that they may add. Default:
+                        all types.'
+                      items:
+                        enum:
+                        - A
+                        - AAAA
+                        - CNAME
+                        - TXT
+                        - MX
+                        - NS
+                        - DS
+                        - SRV
+                        - NAPTR
+                        - CAA
+                        - PTR
+                        - SVCB
+                        - HTTPS
+                        - TLSA
+                        - SSHFP
+                        type: string
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                  required:
+                  - namespaces
+                  type: object
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               soa:
                 description: SOA is the start of authority (RFC 1035 §3.3.13).
                 properties:

@@ -24,7 +24,7 @@ const (
 	ReasonNamespaceNotAllowed = "NamespaceNotAllowed" // the zone, or the server, does not list the namespace
 	ReasonNameNotAllowed      = "NameNotAllowed"      // the namespace may not use the name
 	ReasonZonesOwn            = "ZonesOwn"            // SOA, NS and glue of the zone must be specified in the DNSZone
-	ReasonNameTaken           = "NameTaken"           // a CNAME and another record share a name (RFC 1034 §3.6.2)
+	ReasonNameTaken           = "NameTaken"           // the name is another namespace's, or has a CNAME and another record
 	ReasonTargetIsAlias       = "TargetIsAlias"       // an MX, NS or SRV target is a CNAME (RFC 2181 §10.3)
 	ReasonDelegated           = "Delegated"           // the name is delegated to another zone (RFC 1034 §4.2.1)
 	ReasonNotDelegated        = "NotDelegated"        // DS records at a name without NS records (RFC 4035 §2.4)

@@ -126,14 +126,20 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))",messageExpression="'\"' + self.filter(n, n != '*' && !n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))[0] + '\": must be the name of a namespace, or \"*\" for all'"
 	RecordNamespaces []string `json:"recordNamespaces,omitempty"`
 	// RecordNames restricts the names that DNSRecords of other namespaces may use. Names are relative to the zone; "@" is the apex.
-	// Default: all names.
+	// Default: all free names.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	RecordNames []NameRule `json:"recordNames,omitempty"`
-	// ChildNamespaces lists other namespaces that may create child zones on this zone's servers; "*" allows all. Only servers with
-	// zoneNames enforce this restriction.
+	// SharedNames lets DNSRecords add to names that belong to another namespace. By default, a name belongs to the namespace that has
+	// published it first, and the apex to the zone's namespace.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	SharedNames []SharedName `json:"sharedNames,omitempty"`
+	// ChildNamespaces lists other namespaces that may create child zones on this zone's servers; "*" allows all.
 	//
 	// +optional
 	// +listType=set
@@ -156,6 +162,35 @@ type DNSZoneSpec struct {
 	//
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
+}
+
+// SharedName lets namespaces publish records at names of other namespaces. recordNamespaces and recordNames still apply.
+type SharedName struct {
+	// Namespaces that may add records; * matches any characters.
+	//
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=63
+	// +kubebuilder:validation:items:Pattern=`^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?$`
+	Namespaces []string `json:"namespaces"`
+	// Names are exact names, written as in a DNSRecord: "www", "@" for the apex, or "*.apps" for that wildcard. Default: all names.
+	//
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=254
+	// +kubebuilder:validation:items:Pattern=`^(@|([*]|[-A-Za-z0-9_/]+)([.][-A-Za-z0-9_/]+)*[.]?)$`
+	Names []string `json:"names,omitempty"`
+	// Types of the records that they may add. Default: all types.
+	//
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:Enum=A;AAAA;CNAME;TXT;MX;NS;DS;SRV;NAPTR;CAA;PTR;SVCB;HTTPS;TLSA;SSHFP
+	Types []string `json:"types,omitempty"`
 }
 
 // DeletionPolicy specifies whether a zone is deleted with its object.

@@ -52,6 +52,7 @@
       recordsFrom: [{selector: {matchLabels: {dns: public}, matchExpressions: [{key: stage, operator: In, values: [live]}]}}]
       recordNamespaces: [team]
       recordNames: [{namespaces: [team], names: [app]}]
+      sharedNames: [{namespaces: [team], names: [app], types: [TXT]}]
       childNamespaces: [team]
       orphanAfter: 1h
 - kind: DNSZone
