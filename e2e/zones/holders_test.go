@@ -40,6 +40,12 @@ func TestNamesBelongToTheirFirstNamespace(t *testing.T) {
 	s.awaitAnswer("www."+s.zone, "AAAA", nil, a)
 	s.awaitAnswer("_acme-challenge.www."+s.zone, "TXT", nil, a)
 
+	t.Log("so is a child zone")
+	child := s.dnszone("child", "www."+s.zone)
+	blog.createOwn(child)
+	s.awaitCondition(child, v1alpha1.Accepted, "False NameNotAllowed")
+	s.awaitAnswer("www."+s.zone, "A", []string{"198.51.100.1"}, a)
+
 	t.Log("a value at the apex needs a grant")
 	token := request("token", "@", "TXT", "token")
 	s.awaitCondition(token, v1alpha1.Ready, "False NameTaken")

@@ -70,7 +70,7 @@ func (t *tenant) createOwn(o client.Object) {
 }
 
 // The platform and its teams share a server. With name rules, each namespace gets only its own names, regardless of which requests them
-// first. Without rules, a team can hide a record of the platform, and the record's status reports that.
+// first. Without rules, a team in childNamespaces can hide a record of the platform, and the record's status reports that.
 func TestTenantsAreIsolated(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")

@@ -3,6 +3,7 @@ package content
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -55,14 +56,14 @@ func Admit(s *v1alpha1.DNSServer, z Claim, others []Claim) *Fault {
 
 // Fenced returns why the namespace of a DNSZone may not use the zone's name on a server, or nil. The server's own namespace may use all
 // names. Other namespaces may use the names in the server's zoneNames. Below an earlier zone of another namespace, they must also be in
-// that zone's childNamespaces. Without zoneNames, all names are allowed, because otherwise the first user could block all other users.
+// that zone's childNamespaces. On a server without zoneNames, a zone that is already served needs no such permission.
 func Fenced(s *v1alpha1.DNSServer, z Claim, others []Claim) *Fault {
 	return checkAccess(s, z, allowedClaims(s, others))
 }
 
 // checkAccess implements Fenced. above must be filtered by allowedClaims.
 func checkAccess(s *v1alpha1.DNSServer, z Claim, above []Claim) *Fault {
-	if z.Namespace == s.Namespace || len(s.Spec.ZoneNames) == 0 {
+	if z.Namespace == s.Namespace {
 		return nil
 	}
 	if want, ok := allowedByRules(s.Spec.ZoneNames, z.Namespace, z.Spec.ZoneName); !ok {
@@ -74,10 +75,21 @@ func checkAccess(s *v1alpha1.DNSServer, z Claim, above []Claim) *Fault {
 	if parent.DNSZone == nil || Allows(parent.Namespace, parent.Spec.ChildNamespaces, z.Namespace) {
 		return nil
 	}
+	if len(s.Spec.ZoneNames) == 0 && (z.There || shareServer(s.Namespace, z, parent)) {
+		return nil
+	}
 	return fault(v1alpha1.ReasonNameNotAllowed, "spec.zoneName",
 		"%q is below %s of DNSZone %s, which was there first or is older: add the namespace %q to its spec.childNamespaces, "+
 			"or choose another name",
 		z.Spec.ZoneName, parent.Spec.ZoneName, idOf(parent), z.Namespace)
+}
+
+// shareServer reports whether two zones are together on a DNSServer of a namespace. A further server then takes no name from either.
+func shareServer(namespace string, a, b Claim) bool {
+	return slices.ContainsFunc(a.Status.Servers, func(s v1alpha1.ZoneServer) bool {
+		isSame := func(other v1alpha1.ZoneServer) bool { return other.Name == s.Name }
+		return strings.HasPrefix(s.Name, namespace+"/") && slices.ContainsFunc(b.Status.Servers, isSame)
+	})
 }
 
 // parentOf returns the closest earlier zone above a zone.

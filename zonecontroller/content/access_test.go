@@ -37,6 +37,12 @@ func existing(c content.Claim) content.Claim {
 	return c
 }
 
+// on lists a DNSServer in the status of a zone.
+func on(server string, c content.Claim) content.Claim {
+	c.Status.Servers = append(c.Status.Servers, v1alpha1.ZoneServer{Name: server})
+	return c
+}
+
 func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 	t.Parallel()
 	own := names("{{namespace}}.example.org", "*.{{namespace}}.example.org")
@@ -47,10 +53,44 @@ func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 		others []content.Claim
 		want   string // the reason, and a part of the message; empty if the zone is admitted
 	}{
-		"every name without rules": {
+		"every free name without rules": {
+			server: server(),
+			zone:   claim("a", "www.example.net", 2),
+			others: []content.Claim{claim("dns", "example.org", 1)},
+		},
+		"below another namespace's zone without rules": {
 			server: server(),
 			zone:   claim("a", "www.example.org", 2),
 			others: []content.Claim{claim("dns", "example.org", 1)},
+			want:   `NameNotAllowed DNSZone dns/example.org, which was there first or is older: add the namespace "a" to its spec.childNamespaces`,
+		},
+		"a served child without rules": {
+			server: server(),
+			zone:   existing(claim("a", "www.example.org", 2)),
+			others: []content.Claim{existing(claim("dns", "example.org", 1))},
+		},
+		"a served child with rules": {
+			server: server(everything),
+			zone:   existing(claim("a", "www.example.org", 2)),
+			others: []content.Claim{existing(claim("dns", "example.org", 1))},
+			want:   "NameNotAllowed",
+		},
+		"a served child gets a further server": {
+			server: server(),
+			zone:   on("dns/other", claim("a", "www.example.org", 2)),
+			others: []content.Claim{existing(on("dns/other", claim("dns", "example.org", 1)))},
+		},
+		"a child that is served without its parent": {
+			server: server(),
+			zone:   on("dns/other", claim("a", "www.example.org", 2)),
+			others: []content.Claim{existing(on("dns/main", claim("dns", "example.org", 1)))},
+			want:   "NameNotAllowed",
+		},
+		"a child that is served with its parent on its own server": {
+			server: server(),
+			zone:   on("a/own", claim("a", "www.example.org", 2)),
+			others: []content.Claim{existing(on("a/own", claim("dns", "example.org", 1)))},
+			want:   "NameNotAllowed",
 		},
 		"an older zone with the name": {
 			server: server(),
@@ -157,6 +197,7 @@ func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 			server: server(),
 			zone:   claim("a", "www.example.org", 2),
 			others: []content.Claim{claim("b", "example.org", 1, "b")},
+			want:   "NameNotAllowed",
 		},
 		"below a younger zone": {
 			server: server(everything),
@@ -294,12 +335,37 @@ func checkAffectsNoOthers(t *rapid.T, s *v1alpha1.DNSServer, forbidden content.C
 	}
 }
 
-// TestOneZonePerName checks that without rules, exactly one zone of each name is on the server, even if zones learn of
+// TestServedZonesKeepTheirNames checks that without rules, no served zone is forbidden, and that a new zone of a team needs the permission
+// of the served zone above it.
+func TestServedZonesKeepTheirNames(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		all := drawClaims(t)
+		for _, z := range all {
+			if !z.There {
+				continue
+			}
+			if f := content.Fenced(server(), z, all); f != nil {
+				t.Errorf("the served zone %s is forbidden: %v", z.Name, f)
+			}
+		}
+		parent := existing(claim("dns", "example.org", rapid.IntRange(1, 4).Draw(t, "age of the parent")))
+		child := claim("a", "www.example.org", rapid.IntRange(1, 4).Draw(t, "age of the child"))
+		if content.Admit(server(), child, append(all, parent, child)) == nil {
+			t.Error("the new zone takes a name from its parent")
+		}
+	})
+}
+
+// TestOneZonePerName checks that without restrictions, exactly one zone of each name is on the server, even if zones learn of
 // each other late, and that an existing zone is not replaced by a new one.
 func TestOneZonePerName(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		s, all := server(), drawClaims(t)
+		for _, z := range all {
+			z.Spec.ChildNamespaces = []string{"*"}
+		}
 		for range rapid.IntRange(0, 10).Draw(t, "steps") {
 			admitOneWithStaleClaims(t, s, all)
 		}

@@ -49,6 +49,7 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} })
 		zone := zoneObject("zone", example)
+		zone.Spec.ChildNamespaces = []string{"team"}
 		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(zone, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start()

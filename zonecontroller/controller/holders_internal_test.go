@@ -109,3 +109,36 @@ func TestSameAnswerGivesNoRightToAName(t *testing.T) {
 		w.wantCondition(same, v1alpha1.Ready, "False NameTaken")
 	})
 }
+
+// Without any rule, a child zone needs the permission of its parent. Once it is served, it stays in use, even on a further server.
+func TestChildZoneNeedsPermissionUntilItIsServed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t)
+		allowAll := func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} }
+		a := w.server("a", v1alpha1.Primary, allowAll)
+		zone, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
+		w.create(zone, www)
+		w.start()
+		time.Sleep(settled)
+		child := tenant(zoneObject("child", "www.example.org"))
+		w.create(child)
+		time.Sleep(settled)
+		w.wantCondition(child, v1alpha1.Accepted, "False NameNotAllowed", "DNSZone dns/zone", `"team" to its spec.childNamespaces`)
+		w.wantCondition(www, v1alpha1.Ready, "True Answered")
+		if got := a.records("www.example.org"); got != zoneAbsent {
+			t.Errorf("the server has the child zone with %q", got)
+		}
+
+		for _, allowed := range [][]string{{"team"}, nil} {
+			change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.ChildNamespaces = allowed })
+			time.Sleep(settled)
+		}
+		w.restart()
+		w.server("c", v1alpha1.Secondary, allowAll)
+		record := tenant(recordObject("new", "child", "A", "192.0.2.2"))
+		w.create(record)
+		time.Sleep(settled)
+		w.wantCondition(child, v1alpha1.Ready, "True Serving", "all 2 servers")
+		w.wantCondition(record, v1alpha1.Ready, "True Answered")
+	})
+}

@@ -160,7 +160,7 @@ func TestASplitKeepsTheDNSRecordsOfTheParent(t *testing.T) {
 	}
 }
 
-// A new child zone gets a copy of the records from its parent. shop gets none, because it is in another namespace, which
+// A new child zone gets a copy of the records from its parent. shop is not created, because it is in another namespace, which
 // the parent does not list in childNamespaces.
 func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -178,7 +178,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		if got := a.records(lab); got != "ours A=192.0.2.1; pc A=192.0.2.7" {
 			t.Errorf("the child zone has %q", got)
 		}
-		if got := a.records(shop); got != "" {
+		if got := a.records(shop); got != zoneAbsent {
 			t.Errorf("a zone outside of childNamespaces has %q", got)
 		}
 		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A") // the child zone hides these records of the parent

@@ -254,8 +254,8 @@ spec:
                 type: object
               zoneNames:
                 description: |-
-                  ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. If set, a DNSZone below an
-                  older DNSZone of another namespace also needs permission from that zone's childNamespaces.
+                  ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. A DNSZone below an earlier
+                  DNSZone of another namespace also needs permission from that zone's childNamespaces.
                 items:
                   description: NameRule allows namespaces to use names.
                   properties:

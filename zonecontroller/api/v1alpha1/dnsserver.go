@@ -78,8 +78,8 @@ type DNSServerSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))",messageExpression="'\"' + self.filter(n, n != '*' && !n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))[0] + '\": must be the name of a namespace, or \"*\" for all'"
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 
-	// ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. If set, a DNSZone below an
-	// older DNSZone of another namespace also needs permission from that zone's childNamespaces.
+	// ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. A DNSZone below an earlier
+	// DNSZone of another namespace also needs permission from that zone's childNamespaces.
 	//
 	// +optional
 	// +listType=atomic
