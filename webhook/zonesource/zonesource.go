@@ -21,6 +21,10 @@ type Object struct {
 	Leaving         bool   // the object is being deleted
 	Ready           bool   // the Ready condition is true: the name servers serve the zone
 	Message         string // the message of the Ready condition
+	Unaccepted      bool   // the Ready condition says that the object is rejected, or selects no server that allows it
+
+	ChildNamespaces []string // spec.childNamespaces
+	Servers         []string // the DNSServers in its status, which may have the zone
 }
 
 // View is a view that zones are assigned to.
@@ -53,7 +57,7 @@ type Zone struct {
 // Assign returns the sorted zones that the objects add to each view, by the name of the view. The order of the objects does not matter.
 //
 // Views with the same backend must not have overlapping zones, because each would treat the other's records as its own. In a conflict, a
-// zone in the configuration wins, then the older object, then the earlier view.
+// zone in the configuration wins, then the older object, then the earlier view. An object that no server accepts has no effect.
 func Assign(views []View, objects []Object) map[string][]Zone {
 	objects = slices.Clone(objects)
 	slices.SortFunc(objects, func(a, b Object) int {
@@ -66,9 +70,13 @@ func Assign(views []View, objects []Object) map[string][]Zone {
 			a.assigned = append(a.assigned, assigned{i, z})
 		}
 	}
+	inEffect := make([]map[*Object]bool, len(views))
+	for i, v := range views {
+		inEffect[i] = v.From.inEffect(objects)
+	}
 	for i := range objects {
-		for j, v := range views {
-			if v.From != nil && v.From.Selects(objects[i].Namespace, objects[i].Labels) {
+		for j := range views {
+			if inEffect[j][&objects[i]] {
 				a.add(j, &objects[i])
 			}
 		}

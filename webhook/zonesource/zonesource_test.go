@@ -169,6 +169,7 @@ func drawObjectsToAssign(t *rapid.T) []zonesource.Object {
 		labels := rapid.SampledFrom([]string{"", "a=1", "b=1", "a=1 b=1"}).Draw(t, "labels")
 		o := object(zone, age, labels)
 		o.Name = fmt.Sprint("o", i)
+		o.Namespace = rapid.SampledFrom([]string{"dns", "shop"}).Draw(t, "namespace")
 		o.Leaving = rapid.Bool().Draw(t, "leaving")
 		o.Ready = rapid.Bool().Draw(t, "ready")
 		objects = append(objects, o)

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -92,4 +93,29 @@ func TestTwoViewsDoNotShareAZone(t *testing.T) {
 	f.awaitZoneCount("other", "published", 0)
 	f.awaitIdle()
 	f.checkAnswer("a.one.test", "A", "192.0.2.1")
+}
+
+// A DNSZone of another namespace does not keep a name of the parent zone from changing. Once the parent allows it, its names wait for it.
+func TestForeignChildZoneFreezesNoName(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, []string{"one.test"}, zoneCRD())
+	f.start(f.view("public", "zonesFrom: {}"), expectReady, stack.ReadZones())
+	f.apply(zone("one.test", ""), dnsEndpoint("shop.one.test", "A", "198.51.100.1"))
+	f.awaitAnswer("shop.one.test", "A", "198.51.100.1")
+
+	foreign := func(name string) string {
+		return strings.Replace(zone(name, ""), "namespace: default", "namespace: blog", 1)
+	}
+	f.apply("{apiVersion: v1, kind: Namespace, metadata: {name: blog}}", foreign("shop.one.test"), foreign("blog.one.test"))
+	f.awaitSyncs(2)
+	f.apply(dnsEndpoint("shop.one.test", "A", "198.51.100.2"))
+	f.awaitAnswer("shop.one.test", "A", "198.51.100.2")
+
+	f.remove(foreign("shop.one.test"))
+	f.apply(zone("one.test", "") + "  childNamespaces: [blog]\n")
+	f.awaitZoneCount("public", "waiting", 1)
+	f.apply(dnsEndpoint("www.blog.one.test", "A", "198.51.100.3"), dnsEndpoint("www.one.test", "A", "198.51.100.4"))
+	f.awaitAnswer("www.one.test", "A", "198.51.100.4")
+	f.awaitIdle()
+	f.checkAbsent("www.blog.one.test", "A")
 }

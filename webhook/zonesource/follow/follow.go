@@ -142,25 +142,35 @@ func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 			DeletionTimestamp *time.Time        `json:"deletionTimestamp"`
 		} `json:"metadata"`
 		Spec struct {
-			ZoneName string `json:"zoneName"`
+			ZoneName        string   `json:"zoneName"`
+			ChildNamespaces []string `json:"childNamespaces"`
 		} `json:"spec"`
 		Status struct {
 			Conditions []struct {
 				Type    string `json:"type"`
 				Status  string `json:"status"`
+				Reason  string `json:"reason"`
 				Message string `json:"message"`
 			} `json:"conditions"`
+			Servers []struct {
+				Name string `json:"name"`
+			} `json:"servers"`
 		} `json:"status"`
 	}
 	err := read(&z)
 	o := zonesource.Object{
 		Namespace: z.Metadata.Namespace, Name: z.Metadata.Name, Labels: z.Metadata.Labels,
 		Created: z.Metadata.CreationTimestamp, Leaving: z.Metadata.DeletionTimestamp != nil, Zone: z.Spec.ZoneName,
+		ChildNamespaces: z.Spec.ChildNamespaces,
+	}
+	for _, s := range z.Status.Servers {
+		o.Servers = append(o.Servers, s.Name)
 	}
 	for _, c := range z.Status.Conditions {
 		if c.Type == "Ready" {
 			o.Ready = c.Status == "True"
 			o.Message = c.Message
+			o.Unaccepted = c.Reason == "NotAccepted" || c.Reason == "NoServers"
 		}
 	}
 	return key{o.Namespace, o.Name}, o, err

@@ -100,8 +100,17 @@ func TestObjects(t *testing.T) {
 		want.Message = "1 of 2 servers serve it"
 		expect("not ready", want)
 
+		for _, reason := range []string{"NotAccepted", v1alpha1.ReasonNoServers} {
+			one.Status.Conditions[1].Reason = reason
+			s.Apply(encode(t, one))
+			want.Unaccepted = true
+			expect(reason, want)
+		}
+
+		one.Spec.ChildNamespaces, one.Status.Servers = []string{"shop"}, []v1alpha1.ZoneServer{{Name: "dns/a"}}
 		one.Status.Conditions[1] = metav1.Condition{Type: "Ready", Status: "True", Message: "2 of 2"}
 		s.Apply(encode(t, one))
+		want.ChildNamespaces, want.Servers, want.Unaccepted = []string{"shop"}, []string{"dns/a"}, false
 		want.Ready, want.Message = true, "2 of 2"
 		expect("ready", want)
 
