@@ -53,5 +53,5 @@ func TestNamesBelongToTheirFirstNamespace(t *testing.T) {
 		z.Spec.SharedNames = []v1alpha1.SharedName{{Namespaces: []string{blog.ns}, Names: []string{"@"}, Types: []string{"TXT"}}}
 	})
 	s.awaitCondition(token, v1alpha1.Ready, "True Answered")
-	s.awaitAnswer(s.zone, "TXT", []string{"token", "v=spf1 -all"}, a)
+	s.awaitAnswer(s.zone, "TXT", []string{`"token"`, `"v=spf1 -all"`}, a)
 }
