@@ -3,6 +3,7 @@ package content
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -22,11 +23,18 @@ func isShared(z *v1alpha1.DNSZone, namespace string, key backend.Key) bool {
 	})
 }
 
-// isSpelledOut reports whether the zone's recordNames give a name to a namespace without a pattern for that name.
+// isSpelledOut reports whether the zone's recordNames give a name to a namespace literally, or as one of those below a literal name, as
+// *._domainkey does.
 func isSpelledOut(z *v1alpha1.DNSZone, namespace, name string) bool {
 	name = relative(name, z.Spec.ZoneName)
-	return name[0] != '*' && slices.ContainsFunc(z.Spec.RecordNames, func(r v1alpha1.NameRule) bool {
-		return appliesTo(r, namespace) && slices.Contains(r.Names, name)
+	spells := func(written string) bool {
+		if domain, isPattern := strings.CutPrefix(written, "*."); isPattern {
+			return isBelow(name, domain)
+		}
+		return written == name && written != "*"
+	}
+	return slices.ContainsFunc(z.Spec.RecordNames, func(r v1alpha1.NameRule) bool {
+		return appliesTo(r, namespace) && slices.ContainsFunc(r.Names, spells)
 	})
 }
 

@@ -181,6 +181,11 @@ func TestNamesBelongToTheirFirstNamespace(t *testing.T) {
 			rules:   []v1alpha1.NameRule{{Namespaces: []string{"mail"}, Names: []string{"@"}}, names("*")},
 			records: []string{"mail/a @ MX 0 mail.example.net", "blog/b @ TXT b"}, want: "@ MX 0 mail.example.net", refused: "blog/b NameTaken",
 		},
+		"recordNames spell a domain of the apex out": {
+			rules:   []v1alpha1.NameRule{names("*._domainkey", "*")},
+			records: []string{"mail/a key._domainkey TXT a", "mail/b _dmarc TXT b", "mail/c * TXT c"},
+			want:    "key._domainkey TXT a", refused: "mail/b NameTaken; mail/c NameTaken",
+		},
 
 		"a host of another program": {
 			live: ofIngress[:1], records: []string{"blog/a www AAAA 2001:db8::66", "dns/b www TXT x"},

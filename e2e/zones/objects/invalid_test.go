@@ -194,6 +194,10 @@ func invalidZones() map[string]invalidSpec {
 			minimal + "recordNames: [{names: [www.example.org.]}]",
 			[]string{"spec.recordNames[0].names", `"www.example.org.": must be a name`, "without a dot at the end"},
 		},
+		"shared names without namespaces": {minimal + "sharedNames: [{names: [www]}]", []string{"spec.sharedNames[0].namespaces", "Required"}},
+		"pattern in shared names": {
+			minimal + "sharedNames: [{namespaces: [blog], names: ['www*']}]", []string{"spec.sharedNames[0].names[0]", `"www*"`},
+		},
 		"child namespaces": {
 			minimal + "childNamespaces: ['team-*']", []string{"spec.childNamespaces", `"team-*": must be the name of a namespace`},
 		},

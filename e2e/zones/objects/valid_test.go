@@ -109,6 +109,10 @@ recordNames:
 - names: ['{{namespace}}', '*.{{ namespace }}']
 - namespaces: [mail]
   names: ['@', '_dmarc', '*._domainkey']`,
+			"shared names": minimal + `
+sharedNames:
+- {namespaces: [blog], names: ['@', '*.apps', _dmarc, www.example.org.], types: [TXT, A]}
+- {namespaces: ['*']}`,
 			"record selectors": minimal + `
 recordsFrom:
 - selector:
