@@ -108,10 +108,8 @@ func exceptions() []exception {
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
 		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
 
-		// contested name: With names.exclusive, the namespace that published it first keeps it, also against objects that a view drops. It
-		// can also be held.
-		{"contested name", []property{noGap, noMemory, truthful}, (*run).hasYoungerOwner},
-		{"contested name", []property{noLeak}, withoutDroppedAddress((*run).hasYoungerOwner)},
+		// contested name: Who had it first is a part of its history, which a twin lacks. An object that a view drops still owns the name,
+		// and so may a record in a zone that cannot be read.
 		{"contested name", []property{noEffect, independence}, (*run).isContested},
 
 		// record of another program: Nothing is created beside its address, and only addresses beside its other records. A restored record
@@ -202,8 +200,9 @@ func (r *run) wasJustHeld(at name) bool {
 }
 
 func (m moment) holds(at name) bool {
-	state := m.actual.states[at]
-	return state.State == view.Held || state.State == view.Refused
+	return slices.ContainsFunc(m.actual.forAnyOwner(at.host), func(s *settled) bool {
+		return s.states[at].State == view.Held || s.states[at].State == view.Refused
+	})
 }
 
 // hasLastAddressOfTarget reports whether a name has the last address of a target, because the target's object is missing, has lost its
@@ -471,32 +470,13 @@ func (o object) changesFilteredFieldsOf(old object) bool {
 	return old.Name == o.Name && !hasSameFields
 }
 
-// contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
-func (r *run) contests(m moment, host string) bool {
-	all := m.requesting(host)
-	isByKnownFilter := r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown
-	isIgnored := r.Exclusion == byRefusal || isByKnownFilter
-	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
-	return m.config.Names.AreExclusive() && slices.ContainsFunc(all, func(o object) bool {
-		isOnlyOneAPod := (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
-		return o.Namespace != all[0].Namespace || isOnlyOneAPod
-	})
-}
-
 func (r *run) isContested(at name) bool {
-	return r.inRecentMoment(func(m moment) bool { return r.contests(m, at.host) })
-}
-
-// hasYoungerOwner reports whether a name is contested, and its history can give it another owner than the oldest object, whom a new webhook
-// chooses.
-func (r *run) hasYoungerOwner(at name) bool {
-	now := r.moments[r.now].wanted.states[at]
-	differs := func(m moment) bool {
-		then := m.wanted.states[at]
-		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(then.Denied, now.Denied) || then.Object != now.Object
-	}
-	hasPod := slices.Contains(r.Installation.Sources, "pod") // its age is unknown
-	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.momentsSoFar(), differs))
+	isByKnownFilter := r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown
+	isIgnored := func(o object) bool { return o.Excluded && (r.Exclusion == byRefusal || isByKnownFilter) }
+	return r.inRecentMoment(func(m moment) bool {
+		m.objects = slices.DeleteFunc(slices.Clone(m.objects), isIgnored)
+		return m.rivalsFor(at.host) != nil
+	})
 }
 
 // hasForeignRecord reports whether another program has a record at a name, beside which external-dns does not create a wanted one.

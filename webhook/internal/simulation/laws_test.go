@@ -26,7 +26,8 @@ func (m moment) wants(at name) bool {
 	isOnlyObjectRefused := len(requesters) == 1 && requesters[0].isRefusedByService() && requesters[0].hasAddressOrGateway()
 	state := m.wanted.states[at]
 	isAddressRefused := isOnlyObjectRefused && state.State == view.Refused && isAddressRefusal(state.Why)
-	return m.wanted.records[at].hasAddress() || isAddressRefused
+	lacksAddress := func(s *settled) bool { return !s.records[at].hasAddress() }
+	return !slices.ContainsFunc(m.wanted.forAnyOwner(at.host), lacksAddress) || isAddressRefused
 }
 
 func (o object) hasAddressOrGateway() bool { return len(o.Addresses) > 0 || len(o.Gateways) > 0 }

@@ -53,7 +53,7 @@ const (
 	// If a rule drops the only object of a name, the name loses its address within two synchronizations, also while it is refused or
 	// external-dns is behind, and after a restore.
 	excludedWins property = "excluded wins"
-	// With names.exclusive, a name is never denied to the unchanged object for which alone it was published.
+	// By default, a name is never denied to the unchanged object for which alone it was published.
 	keepsNamespace property = "a name stays with its namespace"
 	// If noMemory, independence, noEffect, addressOnly or converges is violated, the name does not stay missing, or keep a value that it
 	// should not have. It also gets no value that it never has in the compared run.
@@ -101,7 +101,8 @@ func (r *run) unprocessedMoments() []moment { return r.recentMoments()[1:] }
 
 // hasSettledValue reports whether a name has a value in a settled state of the moment.
 func (m moment) hasSettledValue(at name, value string) bool {
-	return slices.Contains(m.actual.records[at].values(), value) || slices.Contains(m.wanted.records[at].values(), value)
+	hasValue := func(s *settled) bool { return slices.Contains(s.records[at].values(), value) }
+	return slices.ContainsFunc(slices.Concat(m.actual.forAnyOwner(at.host), m.wanted.forAnyOwner(at.host)), hasValue)
 }
 
 // checkChange checks a change of a name by the webhook. The caller must hold mu.
@@ -273,7 +274,8 @@ func (r *run) checkSettledValues(at name, inZone records) {
 	current := r.moments[r.now]
 	want := current.actual.records[at]
 	mustBeExact := r.lastProcessed >= r.now && current.actual == current.wanted
-	differs := mustBeExact && !slices.Equal(want.values(), inZone.values())
+	isExact := func(s *settled) bool { return slices.Equal(s.records[at].values(), inZone.values()) }
+	differs := mustBeExact && !slices.ContainsFunc(current.actual.forAnyOwner(at.host), isExact)
 	if differs || slices.ContainsFunc(inZone.values(), isOutdated) {
 		r.violated(truthful, at, "is reported as published, but has %v instead of %v", inZone, want)
 	}
@@ -371,7 +373,8 @@ func (r *run) checkFinalAddresses(at name, waited time.Duration) bool {
 func (r *run) checkFinalRecords(at name, waited time.Duration) bool {
 	final := r.moments[r.now]
 	got, want := r.recordsInZone(at), final.actual.records[at]
-	if got.String() == want.String() || r.hasException(noMemory, at) {
+	isEqual := func(s *settled) bool { return s.records[at].String() == got.String() }
+	if slices.ContainsFunc(final.actual.forAnyOwner(at.host), isEqual) || r.hasException(noMemory, at) {
 		return true
 	}
 	isMissingForTooLong := len(got) == 0 && waited > r.timeToAppear(at)

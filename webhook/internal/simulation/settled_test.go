@@ -26,6 +26,7 @@ type settled struct {
 	world
 	records map[name]records
 	states  map[name]view.Name
+	byOwner map[string]*settled // as if only one namespace had objects; see settleWithOwners
 }
 
 // hosts returns all host names that occur in the history.

@@ -143,8 +143,8 @@ func (s *settler) settleMoments(ctx context.Context) (moments []moment) {
 		moments = append(moments, moment{
 			world:        w,
 			step:         steps[i],
-			wanted:       s.settle(ctx, w.withOnlyFaults(crdMissing)),
-			actual:       s.settle(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
+			wanted:       s.settleWithOwners(ctx, w.withOnlyFaults(crdMissing)),
+			actual:       s.settleWithOwners(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
 			unrestricted: s.settle(ctx, unrestricted),
 		})
 	}
