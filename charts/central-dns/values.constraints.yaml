@@ -46,6 +46,7 @@ coredns.nodeSelector: {additionalProperties: {type: string}}
 coredns.tolerations: {kubernetes: "[]Toleration"}
 coredns.affinity: {kubernetes: Affinity}
 service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+service.scope: {enum: ["", internal, public]}
 service.platform: {enum: ["", aks, eks, gke, other]}
 service.protocols: {uniqueItems: true, items: {type: string, enum: [UDP, TCP]}}
 service.annotations: {additionalProperties: {type: string}}
@@ -71,6 +72,7 @@ etcd.nodeSelector: {additionalProperties: {type: string}}
 etcd.tolerations: {kubernetes: "[]Toleration"}
 etcd.affinity: {kubernetes: Affinity}
 etcd.service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+etcd.service.scope: {enum: ["", internal, public]}
 etcd.service.annotations: {additionalProperties: {type: string}}
 etcd.service.loadBalancerIP: {pattern: "^[0-9a-fA-F:.]*$"}
 etcd.service.host: {pattern: "^([-a-z0-9.]*|[0-9a-fA-F:]+)$"}

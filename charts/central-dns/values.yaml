@@ -70,6 +70,9 @@ coredns:
 service:
   # Type of the Service for port 53.
   type: LoadBalancer
+  # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). It also applies to etcd.
+  # Default: internal, but an existing load balancer stays as it is.
+  scope: ""
   # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
   # defaults and no checks. Default: detected when the load balancer is created.
   platform: ""
@@ -132,6 +135,8 @@ etcd:
   service:
     # Type of the Service for the clusters' webhooks (port 2379).
     type: ClusterIP
+    # Whether a cloud's load balancer for that Service is internal or public. Default: as for port 53, in service.scope.
+    scope: ""
     # Annotations of that Service.
     annotations: {}
     # Address of that Service, if the load balancer supports choosing one. The address is added to etcd's certificate.

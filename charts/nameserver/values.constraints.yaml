@@ -21,6 +21,7 @@ kubectl.image.tag: {minLength: 1}
 threads: {minimum: 1}
 storage: {kubernetes: PersistentVolumeClaimSpec}
 service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+service.scope: {enum: ["", internal, public]}
 service.platform: {enum: ["", aks, eks, gke, other]}
 service.protocols: {uniqueItems: true, items: {type: string, enum: [UDP, TCP]}}
 service.annotations: {additionalProperties: {type: string}}

@@ -88,6 +88,9 @@ storage:
 service:
   # Type of the Service for port 53.
   type: LoadBalancer
+  # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). Default: internal for a new load
+  # balancer of internalDNS, and otherwise that of the cloud or of platform.
+  scope: ""
   # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
   # defaults and no checks. Default: detected when the load balancer is created.
   platform: ""

@@ -56,6 +56,7 @@ coredns.image.tag: {minLength: 1}
 coredns.image.digest: {pattern: "^(sha256:[0-9a-f]{64})?$"}
 coredns.image.pullPolicy: {enum: [Always, IfNotPresent, Never]}
 coredns.service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+coredns.service.scope: {enum: ["", internal, public]}
 coredns.service.platform: {enum: ["", aks, eks, gke, other]}
 coredns.service.protocols: {uniqueItems: true, items: {type: string, enum: [UDP, TCP]}}
 coredns.service.annotations: {additionalProperties: {type: string}}

@@ -83,6 +83,9 @@ coredns:
   service:
     # Type of the Service for port 53.
     type: LoadBalancer
+    # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). Default: internal, but an existing
+    # load balancer stays as it is.
+    scope: ""
     # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
     # defaults and no checks. Default: detected when the load balancer is created.
     platform: ""

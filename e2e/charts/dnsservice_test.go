@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +28,8 @@ const (
 	eksVersion   = "v1.34.1-eks-113cf36"
 	gkeVersion   = "v1.34.1-gke.2190000"
 
-	plainService = "LoadBalancer UDP TCP"
+	bareService  = "LoadBalancer UDP TCP"
+	plainService = bareService + " internal"
 	eksService   = "LoadBalancer UDP Local internal"
 	gkeService   = "LoadBalancer UDP internal"
 )
@@ -46,7 +48,28 @@ func serverServices() map[string]string {
 	return map[string]string{"webhook": "edge-webhook-dns", "nameserver": "edge-nameserver", "central-dns": "edge-central-dns"}
 }
 
-// exposure describes how clients reach a Service.
+// internalAnnotations returns the annotation and its value that make a load balancer internal, by cloud.
+func internalAnnotations() map[string][2]string {
+	return map[string][2]string{
+		"aks":       {"service.beta.kubernetes.io/azure-load-balancer-internal", "true"},
+		"auto-mode": {"service.beta.kubernetes.io/aws-load-balancer-scheme", "internal"},
+		"eks":       {"service.beta.kubernetes.io/aws-load-balancer-internal", "true"},
+		"gke":       {"networking.gke.io/load-balancer-type", "Internal"},
+	}
+}
+
+// internalIn returns the sorted clouds in which the load balancer of a Service is internal.
+func internalIn(s *corev1.Service) (clouds []string) {
+	for cloud, annotation := range internalAnnotations() {
+		if s.Annotations[annotation[0]] == annotation[1] {
+			clouds = append(clouds, cloud)
+		}
+	}
+	slices.Sort(clouds)
+	return clouds
+}
+
+// exposure describes how clients reach a Service. If it is only internal in some clouds, the description lists them.
 func exposure(s *corev1.Service) string {
 	words := []string{string(s.Spec.Type)}
 	for _, port := range s.Spec.Ports {
@@ -58,13 +81,10 @@ func exposure(s *corev1.Service) string {
 	if s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal {
 		words = append(words, "Local")
 	}
-	for key, value := range map[string]string{
-		"service.beta.kubernetes.io/aws-load-balancer-internal": "true", "service.beta.kubernetes.io/aws-load-balancer-scheme": "internal",
-		"service.beta.kubernetes.io/azure-load-balancer-internal": "true", "networking.gke.io/load-balancer-type": "Internal",
-	} {
-		if s.Annotations[key] == value && !slices.Contains(words, "internal") {
-			words = append(words, "internal")
-		}
+	if clouds := internalIn(s); len(clouds) == len(internalAnnotations()) {
+		words = append(words, "internal")
+	} else {
+		words = append(words, clouds...)
 	}
 	words = append(words, s.Spec.ExternalIPs...)
 	return strings.TrimSpace(strings.Join(append(words, s.Spec.LoadBalancerIP), " "))
@@ -79,18 +99,66 @@ func TestTheServiceOfANameServerFitsThePlatform(t *testing.T) {
 		{"central-dns", eksVersion, "{}", eksService},
 		{"nameserver", gkeVersion, "{protocols: [UDP]}", gkeService},
 		{"webhook", gkeVersion, "{annotations: {team: dns}}", gkeService},
-		{"webhook", gkeVersion, "{annotations: {networking.gke.io/load-balancer-type: External}}", "LoadBalancer UDP"},
-		{"webhook", gkeVersion, "{annotations: {cloud.google.com/l4-rbs: enabled}}", plainService},
+		{"webhook", gkeVersion, "{annotations: {networking.gke.io/load-balancer-type: External}}", "LoadBalancer UDP aks auto-mode eks"},
+		{"webhook", gkeVersion, "{annotations: {cloud.google.com/l4-rbs: enabled}}", bareService},
 		{"webhook", eksVersion, "{annotations: {service.beta.kubernetes.io/aws-load-balancer-type: external}}", plainService},
 		{"webhook", eksVersion, "{type: ClusterIP, nodePort: 30053, externalTrafficPolicy: Local}", "ClusterIP UDP TCP"},
 		{"webhook", k3sVersion, "{loadBalancerClass: kube-vip.io/kube-vip-class}", plainService},
-		{"nameserver", k3sVersion, "{platform: other}", plainService},
+		{"nameserver", k3sVersion, "{platform: other}", bareService},
+		{"webhook", plainVersion, "{platform: other}", bareService},
+		{"webhook", plainVersion, "{platform: other, scope: internal}", plainService},
+		{"webhook", plainVersion, "{scope: public}", bareService},
+		{"webhook", eksVersion, "{scope: public}", "LoadBalancer UDP Local"},
+		{"nameserver", plainVersion, "{}", bareService},
+		{"nameserver", plainVersion, "{scope: internal}", plainService},
+		{"nameserver", plainVersion, "{platform: aks}", plainService},
 		// With --reuse-values, an upgrade lacks the values that the former version did not have.
-		{"webhook", plainVersion, "{platform: null, protocols: null, labels: null, externalIPs: null, nodePort: null}", plainService},
+		{"webhook", plainVersion, "{scope: null, platform: null, protocols: null, labels: null, externalIPs: null, nodePort: null}", plainService},
 	} {
 		r := render(t, chartDir(t, c.chart), serverValues(t, c.chart, c.service), "--kube-version", c.version)
 		if got := exposure(get[corev1.Service](r, "Service", serverServices()[c.chart])); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+// helm template renders like Argo CD, without a cluster.
+func TestOnlyPublicDNSHasAPublicLoadBalancer(t *testing.T) {
+	examples, err := filepath.Glob(exampleFile("*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, count := chartDir(t, "spokedns"), map[bool]int{}
+	for _, example := range examples {
+		for _, s := range all[corev1.Service](render(t, dir, example), "Service") {
+			if s.Spec.Type != corev1.ServiceTypeLoadBalancer {
+				continue
+			}
+			isPublic := strings.HasPrefix(s.Labels["helm.sh/chart"], "publicDNS")
+			count[isPublic]++
+			if clouds := internalIn(s); isPublic && len(s.Annotations) > 0 || !isPublic && len(clouds) < len(internalAnnotations()) {
+				t.Errorf("%s: Service %s is internal in %q", caseName(example), s.Name, clouds)
+			}
+		}
+	}
+	if count[true] == 0 || count[false] == 0 {
+		t.Errorf("the examples have %d public and %d internal load balancers", count[true], count[false])
+	}
+}
+
+func TestOneValueOpensTheCenterToOtherNetworks(t *testing.T) {
+	for set, want := range map[string][]string{
+		"centralDNS.service.scope=public":                                        {"public", "public"},
+		"centralDNS.service.scope=public,centralDNS.etcd.service.scope=internal": {"public", "internal"},
+		"centralDNS.etcd.service.scope=public":                                   {"internal", "public"},
+	} {
+		r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center"), "--set", set)
+		for i, name := range []string{"edge-central-dns", "edge-central-dns-etcd"} {
+			s := get[corev1.Service](r, "Service", name)
+			isPublic := len(internalIn(s)) == 0 && s.Annotations[internalAnnotations()["auto-mode"][0]] == "internet-facing"
+			if isPublic != (want[i] == "public") || !isPublic && !strings.Contains(exposure(s), "internal") {
+				t.Errorf("%s: want %s %s, got %q", set, name, want[i], s.Annotations)
+			}
 		}
 	}
 }
@@ -139,15 +207,16 @@ func TestLoadBalancers(t *testing.T) {
 // The values must give the same Service with Argo CD, which removes the platform from the version.
 func (s server) acceptsPlatformValues(t *testing.T) {
 	expected := []struct{ version, want string }{
+		{plainVersion, bareService},
 		{plainVersion, plainService + " 10.0.0.53"},
 		{k3sVersion, "NodePort UDP TCP 10.0.0.11"},
 		{eksVersion, eksService},
-		{eksVersion, plainService + " internal"},
+		{eksVersion, plainService},
 		{gkeVersion, gkeService + " 10.0.0.53"},
-		{gkeVersion, plainService},
-		{plainVersion, plainService + " internal"},
+		{gkeVersion, bareService},
+		{plainVersion, plainService},
 		{plainVersion, "NodePort UDP 30053 TCP 30053"},
-		{plainVersion, "LoadBalancer UDP"},
+		{plainVersion, "LoadBalancer UDP internal"},
 	}
 	blocks := manual.Blocks(readFile(t, stack.Root(), "docs", "load-balancers.md"))
 	if len(blocks) != len(expected) {
@@ -163,8 +232,12 @@ func (s server) acceptsPlatformValues(t *testing.T) {
 			r := render(t, dir, values, "--kube-version", expected[i].version)
 			service := get[corev1.Service](r, "Service", name)
 			diff := cmp.Diff(service, get[corev1.Service](render(t, dir, values), "Service", name))
-			if got := exposure(service); got != expected[i].want || diff != "" {
-				t.Errorf("line %d, %s: got %s, want %s. Without the version:\n%s", block.Line, chart, got, expected[i].want, diff)
+			want := expected[i].want
+			if isPublic := chart == "nameserver" && !strings.Contains(block.Text, "platform:") && !strings.Contains(block.Text, "scope:"); isPublic {
+				want = strings.Replace(want, " internal", "", 1)
+			}
+			if got := exposure(service); got != want || diff != "" {
+				t.Errorf("line %d, %s: got %s, want %s. Without the version:\n%s", block.Line, chart, got, want, diff)
 			}
 			dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
 			if _, err := s.client.CoreV1().Services(namespace).Create(t.Context(), service, dryRun); err != nil {
@@ -174,18 +247,18 @@ func (s server) acceptsPlatformValues(t *testing.T) {
 	}
 }
 
-// An installation with the plain version stands for one with a chart that did not know platforms.
+// An installation with the plain version stands for one with a chart that did not know platforms. With the platform other, it has no scope.
 func (s server) keepsLoadBalancers(t *testing.T) {
-	for _, c := range []struct{ installed, upgraded, want string }{
-		{plainVersion, k3sVersion, plainService},
-		{plainVersion, eksVersion, plainService},
-		{eksVersion, eksVersion, eksService},
-		{gkeVersion, gkeVersion, gkeService},
+	for _, c := range []struct{ installed, firstValues, upgraded, want string }{
+		{plainVersion, "{platform: other}", k3sVersion, bareService},
+		{plainVersion, "{}", eksVersion, plainService},
+		{eksVersion, "{}", eksVersion, eksService},
+		{gkeVersion, "{}", gkeVersion, gkeService},
 	} {
 		var specs []corev1.ServiceSpec
-		for _, version := range []string{c.installed, c.upgraded} {
-			output, err := s.installOn(version, "{}")
-			if err != nil || strings.Contains(output, "an internal load balancer with only UDP") != (c.want != plainService) {
+		for _, step := range []struct{ version, values string }{{c.installed, c.firstValues}, {c.upgraded, "{}"}} {
+			output, err := s.installOn(step.version, step.values)
+			if err != nil || strings.Contains(output, "an internal load balancer with only UDP") == strings.Contains(c.want, "TCP") {
 				t.Fatalf("%+v: %v:\n%s", c, err, output)
 			}
 			service, err := s.client.CoreV1().Services(namespace).Get(t.Context(), "edge-webhook-dns", metav1.GetOptions{})

@@ -10,18 +10,16 @@ and central-dns. Its templates take a dictionary:
   selector  the labels of the pods, as YAML
   tcpPorts  optional: further ports, each with name and port
   tcpUse    optional: what the server needs TCP for, so that UDP alone is no default
+  isPublic  optional: true if the server's clients are on the Internet, so that an internal load balancer is no default
 */ -}}
 {{- define "central.dnsService" -}}
 {{- $at := ternary (print .root.Chart.Name "." .path) .path (contains "/charts/" .root.Template.BasePath) -}}
 {{- $platform := include "central.dnsPlatform" . -}}
 {{- $defaults := get (include "central.dnsDefaults" . | fromYaml) $platform | default dict -}}
 {{- $values := merge (deepCopy .values) $defaults (dict "protocols" (list "UDP" "TCP")) -}}
-{{- $annotations := $values.annotations | default dict -}}
+{{- $annotations := include "central.scopedAnnotations" (dict
+  "root" .root "name" .name "values" $values "isPublic" (or .isPublic (eq $platform "other"))) | fromJson -}}
 {{- if $defaults -}}{{- $_ := set $annotations "dns.spokedns.io/platform" $platform -}}{{- end -}}
-{{- if and (eq $platform "eks") (eq (get $annotations "service.beta.kubernetes.io/aws-load-balancer-internal" | toString) "true") -}}
-{{- /* Auto Mode only reads the scheme. It is not among the defaults, because it would override a user's "false" in that annotation. */ -}}
-{{- $_ := merge $annotations (dict "service.beta.kubernetes.io/aws-load-balancer-scheme" "internal") -}}
-{{- end -}}
 
 {{- if eq $platform "k3s" -}}
 {{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, set %[1]s.platform: other instead (docs/load-balancers.md#k3s)" $at) -}}
@@ -80,20 +78,70 @@ spec:
 {{- /* The defaults of the values in each cloud: an internal load balancer that needs no additional controller. */ -}}
 {{- define "central.dnsDefaults" -}}
 aks:
-  annotations: {service.beta.kubernetes.io/azure-load-balancer-internal: "true"}
+  scope: internal
 eks:
+  scope: internal
   protocols: [UDP]
   # Health checks cannot use UDP. With Local, they use an HTTP port of kube-proxy.
   externalTrafficPolicy: Local
   annotations:
     service.beta.kubernetes.io/aws-load-balancer-type: nlb
-    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
     # Otherwise, only the addresses in availability zones with a pod would answer. Auto Mode only reads the second annotation.
     service.beta.kubernetes.io/aws-load-balancer-cross-zone-load-balancing-enabled: "true"
     service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
 gke:
+  scope: internal
   protocols: [UDP]
-  annotations: {networking.gke.io/load-balancer-type: Internal}
+{{- end }}
+
+{{- /* The annotations of a Service as JSON: those of its values, and those for its scope. It only needs root, name, values and isPublic.
+Argo CD does not say which cloud it renders for, and AKS is not visible in the version. So an internal load balancer gets the annotations of
+all clouds, each of which ignores those of the others. */ -}}
+{{- define "central.scopedAnnotations" -}}
+{{- $own := .values.annotations | default dict -}}
+{{- $scheme := "service.beta.kubernetes.io/aws-load-balancer-scheme" -}}
+{{- $internal := include "central.internalAnnotations" . | fromYaml -}}
+{{- if ne (get $own "service.beta.kubernetes.io/aws-load-balancer-internal" | default "true" | toString) "true" -}}
+{{- $_ := unset $internal $scheme -}}
+{{- end -}}
+{{- $selectsPublicClass := regexMatch `l4-regional-external|l4-rbs":"enabled` (toJson (list .values.loadBalancerClass $own)) -}}
+{{- $existing := lookup "v1" "Service" .root.Release.Namespace .name -}}
+
+{{- $scoped := dict -}}
+{{- if ne .values.type "LoadBalancer" -}}
+{{- else if eq (toString .values.scope) "internal" -}}
+{{- $scoped = $internal -}}
+{{- else if eq (toString .values.scope) "public" -}}
+{{- /* The AWS Load Balancer Controller and Auto Mode are the only ones whose default is internal. */ -}}
+{{- $scoped = dict $scheme "internet-facing" -}}
+{{- else if or .isPublic $selectsPublicClass -}}
+{{- else if eq (dig "spec" "type" "" $existing) "LoadBalancer" -}}
+{{- /* An annotation that the load balancer lacks could replace its address. */ -}}
+{{- range $key, $value := $internal -}}
+{{- if eq (dig "metadata" "annotations" $key "" $existing) $value -}}{{- $_ := set $scoped $key $value -}}{{- end -}}
+{{- end -}}
+{{- else -}}
+{{- $scoped = $internal -}}
+{{- end -}}
+{{- merge (dict) $own $scoped | toJson -}}
+{{- end }}
+
+{{- /* The annotations with which the clouds keep a load balancer off the Internet. */ -}}
+{{- define "central.internalAnnotations" -}}
+lb.stackit.cloud/internal-lb: "true"
+load-balancer.hetzner.cloud/disable-public-network: "true"
+networking.gke.io/load-balancer-type: Internal
+oci-network-load-balancer.oraclecloud.com/internal: "true"
+service.beta.kubernetes.io/alibaba-cloud-loadbalancer-address-type: intranet
+service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+service.beta.kubernetes.io/aws-load-balancer-scheme: internal # Auto Mode only reads this one
+service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+service.beta.kubernetes.io/cce-load-balancer-internal-vpc: "true"
+service.beta.kubernetes.io/do-loadbalancer-network: INTERNAL
+service.beta.kubernetes.io/oci-load-balancer-internal: "true"
+service.beta.kubernetes.io/openstack-internal-load-balancer: "true"
+service.beta.kubernetes.io/scw-loadbalancer-private: "true"
+service.kubernetes.io/ibm-load-balancer-cloud-provider-ip-type: private
 {{- end }}
 
 {{- /* The platform whose built-in load balancer gets the Service, if that is known. An existing load balancer keeps the platform with which
@@ -133,6 +181,6 @@ built-in one gets the Service. */ -}}
 {{- $platform := include "central.dnsPlatform" . -}}
 {{- with get (include "central.dnsDefaults" . | fromYaml) $platform }}
 
-On {{ upper $platform }}, Service {{ $.name }} defaults to an internal load balancer{{ if .protocols }} with only UDP{{ end }}. Its address can take some minutes (docs/load-balancers.md#{{ $platform }}).
+On {{ upper $platform }}, Service {{ $.name }} defaults to {{ ternary "a public" "an internal" (eq (toString $.values.scope) "public") }} load balancer{{ if .protocols }} with only UDP{{ end }}. Its address can take some minutes (docs/load-balancers.md#{{ $platform }}).
 {{- end -}}
 {{- end }}

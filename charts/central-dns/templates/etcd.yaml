@@ -193,7 +193,10 @@ metadata:
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "central.labels" $who | nindent 4 }}
-  {{- with .Values.etcd.service.annotations }}
+  {{- $service := dict
+    "type" .Values.etcd.service.type "annotations" .Values.etcd.service.annotations
+    "scope" (.Values.etcd.service.scope | default .Values.service.scope) }}
+  {{- with include "central.scopedAnnotations" (dict "root" . "name" (print $name "-etcd") "values" $service) | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

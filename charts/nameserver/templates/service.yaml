@@ -2,6 +2,7 @@
 {{- $who := list . "server" }}
 {{ include "nameserver.dnsService" (dict
   "root" . "name" $name "values" .Values.service "path" "service" "tcpUse" "zone transfers and long answers"
+  "isPublic" (ne .Chart.Name "internalDNS")
   "labels" (include "nameserver.labels" $who) "selector" (include "nameserver.selector" $who)) }}
 ---
 # Gives each server a name. A server must be reachable before it is ready, to get its zones.
