@@ -34,7 +34,8 @@ type commandLine struct {
 	program.Kubernetes `embed:""`
 	program.Election   `embed:""`
 
-	Listen string `default:":8080" group:"Operations" help:"Address of the page, /raw, /metrics, /healthz and /readyz."`
+	Listen    string `default:":8080" group:"Operations" help:"Address of the page, /raw, /metrics, /healthz and /readyz."`
+	OpenPages bool   `group:"Operations" help:"Serve the page and /raw to all clients. Default: only on loopback, as with kubectl port-forward."`
 
 	program.Log `embed:""`
 

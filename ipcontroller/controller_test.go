@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -148,10 +149,14 @@ func (s *site) holder() string {
 // epoch returns the number of the replica's term as the leader, or -1 if it does not lead. It grows with the Lease's leaseTransitions.
 func (r *replica) epoch() int64 { return r.epochPlusOne.Load() - 1 }
 
-// get sends an HTTP request to a replica.
-func (r *replica) get(path string) (int, string) {
+// get sends an HTTP request to a replica, as through a forwarded port.
+func (r *replica) get(path string) (int, string) { return r.getAt("127.0.0.1", path) }
+
+// getAt sends an HTTP request to an address of a replica.
+func (r *replica) getAt(address, path string) (int, string) {
+	ctx := context.WithValue(context.Background(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(address)})
 	w := httptest.NewRecorder()
-	r.handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+	r.handler().ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, path, nil))
 	return w.Code, w.Body.String()
 }
 

@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/spokedns/spokedns/program/httpserver"
 )
 
 // handler serves the web page, the probes and the metrics. All replicas respond, with the state that they read from the ConfigMap.
 func (p *controller) handler() http.Handler {
 	endpoints := map[string]http.Handler{
-		"/":        http.HandlerFunc(p.page),
-		"/raw":     http.HandlerFunc(p.raw),
+		"/":        p.restricted(p.page),
+		"/raw":     p.restricted(p.raw),
 		"/metrics": promhttp.HandlerFor(p.registry, promhttp.HandlerOpts{}),
 		"/healthz": http.HandlerFunc(healthy),
 		"/readyz":  http.HandlerFunc(p.ready),
@@ -26,6 +28,14 @@ func (p *controller) handler() http.Handler {
 		mux.Handle("GET "+pattern, handler)
 	}
 	return p.metrics.measured(mux, func(path string) bool { return endpoints[path] != nil })
+}
+
+// restricted returns the handler of a page that shows host names, and the addresses of the router and the nodes.
+func (p *controller) restricted(page http.HandlerFunc) http.Handler {
+	if p.settings.OpenPages {
+		return page
+	}
+	return httpserver.LoopbackOnly(page, "--open-pages, or openPages in the chart")
 }
 
 func healthy(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ok\n")) }

@@ -51,6 +51,19 @@ func sendRequest(t *testing.T, method, url string) (int, http.Header, string) {
 	return resp.StatusCode, resp.Header, string(body)
 }
 
+func TestOtherPodsOnlyReadMetricsAndProbes(t *testing.T) {
+	s := newSite(t)
+	closed, open := s.start("a"), s.start("b", "--open-pages")
+	for path, want := range map[string]int{"/": 403, "/raw": 403, "/metrics": 200, "/healthz": 200} {
+		if status, body := closed.getAt("10.244.0.5", path); status != want {
+			t.Errorf("%s: got %d %q, want %d", path, status, body, want)
+		}
+		if status, body := open.getAt("10.244.0.5", path); status != http.StatusOK {
+			t.Errorf("%s with --open-pages: got %d %q", path, status, body)
+		}
+	}
+}
+
 func TestEndpointsAndMethods(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")

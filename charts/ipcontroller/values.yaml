@@ -82,6 +82,10 @@ nameServers: []
 # it. Both can have the placeholders {ipv4} and {ipv6} (docs/wan-ip.md).
 updateURLs: []
 
+# Serve the web page and /raw to all clients, without a login. A service.type other than ClusterIP also does that. Default: only to users
+# who can forward a port to the pod.
+openPages: false
+
 # Use the node's network, for modes that read its interfaces. Pod security "restricted" forbids this.
 hostNetwork: false
 
@@ -115,7 +119,7 @@ rbac:
   create: true
 
 service:
-  # Create a Service for the web page, /raw and metrics.
+  # Create a Service for metrics, and with openPages for the web page and /raw.
   enabled: true
   # Type of the Service.
   type: ClusterIP

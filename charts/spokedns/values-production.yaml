@@ -9,7 +9,6 @@ webhook:
     rails: {maxDeleteShare: 0.3, maxDeleteMin: 10}
     names: {knownClasses: true}
   externalDNS: {logFormat: json}
-  webhook: {pagesListen: "127.0.0.1:7981"}
   priorityClassName: system-cluster-critical
   replicas: 2
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}], egress: {enabled: true}}

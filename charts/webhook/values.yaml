@@ -123,8 +123,8 @@ check:
 
 # The webhook's container.
 webhook:
-  # Address of the web pages. Default: the metrics port. 127.0.0.1:7981 restricts them to users who can forward a port to the pod, or
-  # run commands in it.
+  # Address of the web pages, which show all names and need no login. ":8080" serves them to every pod. Default: port 8080 on loopback,
+  # for users who can forward a port to the pod, or run commands in it.
   pagesListen: ""
   # Additional flags of the webhook, such as --idle-wait=0s. Settings of the section server must be given here, because config cannot
   # contain that section.

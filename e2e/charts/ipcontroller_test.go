@@ -178,3 +178,13 @@ func TestTheIPControllerChartRefusesWrongValues(t *testing.T) {
 		{`prometheusRule.runbookURL=x`, "runbookURL"},
 	})
 }
+
+func TestIPControllerOpensItsPagesOnlyOnRequest(t *testing.T) {
+	for set, want := range map[string]bool{"": false, "openPages=true": true, "service.type=LoadBalancer": true} {
+		r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/least.yaml", "--set", set)
+		env := get[appsv1.Deployment](r, "Deployment", "edge-ipcontroller").Spec.Template.Spec.Containers[0].Env
+		if got := slices.Contains(env, corev1.EnvVar{Name: "OPEN_PAGES", Value: "true"}); got != want {
+			t.Errorf("%q: got %v", set, env)
+		}
+	}
+}

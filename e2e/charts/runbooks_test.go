@@ -129,7 +129,7 @@ func TestRunbookCommandsWorkLateAndInProduction(t *testing.T) {
 	mistakes := []struct{ pattern, why string }{
 		{`logs .*--since`, "a lasting cause is logged only when it begins"},
 		{`/proxy/`, "the NetworkPolicies of values-production.yaml do not admit the API server"},
-		{`:8080/(names|objects|zones)`, "values-production.yaml moves the webhook's pages to another port"},
+		{`:8080/(names|objects|zones)`, "webhook.pagesListen can move the webhook's pages to another port"},
 	}
 	for name, page := range runbooks(t) {
 		for _, mistake := range mistakes {

@@ -71,9 +71,8 @@ func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 
 	for overlay, r := range map[string]release{"production": production, "development": development} {
 		env := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.InitContainers[0].Env
-		hasPrivatePages := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:7981"})
-		wantPrivatePages := overlay == "production"
-		if hasPrivatePages != wantPrivatePages {
+		hasDefaultPages := !slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return e.Name == "PAGES_LISTEN" }) // on loopback
+		if !hasDefaultPages {
 			t.Errorf("%s: the webhook has %v", overlay, env)
 		}
 	}

@@ -65,7 +65,12 @@ func (h *suite) blockedPages() {
 	h.awaitReady(release.OnPremises)
 	t := h.newTerminal(release.OnPremises)
 	t.addProgram("spokedns", "webhook")
-	throughProxy := "timeout 10 kubectl get --raw /api/v1/namespaces/dns/pods/" + h.awaitLeadingWebhook() + ":8080/proxy/names"
+	leader := "timeout 10 kubectl get --raw /api/v1/namespaces/dns/pods/" + h.awaitLeadingWebhook() + ":8080/proxy"
+	t.run(leader + "/metrics")
+	t.runExpectingFailure(leader + "/names") // the pod's address only has the pages at the path in the Lease
+	address := t.kubectlInNamespace("get", "lease", "dns-webhook", `--output=jsonpath={.metadata.annotations.dns\.spokedns\.io/leader-address}`)
+	_, path, _ := strings.Cut(strings.TrimSpace(address), "/")
+	throughProxy := leader + "/" + path + "/names"
 	t.run(throughProxy)
 
 	addresses := strings.Fields(t.kubectlInNamespace("get", "pods", "--selector=app.kubernetes.io/name=spokedns-webhook",
@@ -73,7 +78,7 @@ func (h *suite) blockedPages() {
 	// The kubelet's probes have the same addresses and port, so the rule also compares the beginning of the request.
 	_, err := h.Cluster.Exec(h.Context(), "nft", fmt.Sprintf("add table ip pages; "+
 		"add chain ip pages out { type filter hook output priority 0; }; "+
-		"add rule ip pages out ip daddr { %s } tcp dport 8080 @ih,0,64 0x%x drop", strings.Join(addresses, ", "), "GET /nam"))
+		"add rule ip pages out ip daddr { %s } tcp dport 8080 @ih,0,64 0x%x drop", strings.Join(addresses, ", "), "GET /rep"))
 	h.must(err)
 	defer func() {
 		_, err := h.Cluster.Exec(h.Context(), "nft", "delete table ip pages")
@@ -87,7 +92,7 @@ func (h *suite) blockedPages() {
 	h.expectContains(t.run(spokedns+"confirm --output=json"), `"lease":"`+release.OnPremises+`/dns-webhook"`)
 }
 
-// privatePages checks that the commands work with two replicas whose pages listen on 127.0.0.1, as in values-production.yaml.
+// privatePages checks that the commands work with two replicas whose pages have a port of their own on 127.0.0.1.
 func (h *suite) privatePages() {
 	h.upgradeScenario(release.OnPremises, "--wait",
 		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")

@@ -33,7 +33,7 @@ func New(handler http.Handler, log *slog.Logger) *http.Server {
 
 // check returns an error if a web page of another site may have sent the request.
 func check(r *http.Request) error {
-	loopback := onLoopback(r)
+	loopback := OnLoopback(r)
 
 	// Browsers send the header Origin with all writes, and with reads from another host. Only reads through the network may have it, for
 	// example from a browser that a login page has sent back to an Ingress.
@@ -52,12 +52,6 @@ func check(r *http.Request) error {
 		)
 	}
 	return nil
-}
-
-// onLoopback reports whether the connection was accepted on loopback, as connections through kubectl port-forward are.
-func onLoopback(r *http.Request) bool {
-	address, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return ok && address.IP.IsLoopback()
 }
 
 // isPrivateHost reports whether the host of a request cannot be the name of a public web site. That is true for IP addresses, for this

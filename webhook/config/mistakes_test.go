@@ -204,10 +204,6 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 			[]string{`server.pagesListen: "127.0.0.1:8888": is also the address of the webhook protocol; must be another one`},
 		},
 		{
-			"pages at the address of metrics", good + "server: {pagesListen: \":8080\"}\n",
-			[]string{`server.pagesListen: ":8080": is also the address of /metrics; must be another one, or empty to have both there`},
-		},
-		{
 			"a certificate without a key", good + "server: {tls: {certFile: a}}\n",
 			[]string{"config.yaml:2:10: server.tls: certFile and keyFile come together; give both or none"},
 		},

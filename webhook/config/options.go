@@ -38,7 +38,7 @@ type Server struct {
 	MaxWait       time.Duration `yaml:"maxWait" default:"10s" placeholder:"TIME" help:"How long a request of external-dns waits while nothing changes. So it synchronizes as soon as there is something to do, not at the next --interval; 0s: no waiting. It is halved if external-dns times out first, twice in a row."`
 	IdleWait      time.Duration `yaml:"idleWait" placeholder:"TIME" help:"How long a request of external-dns waits at most in a large cluster without changes: 3 seconds for every 1,000 names. Requires externalDNSFilters.sources with only watched kinds. The chart sets 5m; 0s: as long as maxWait. external-dns exits unless its --webhook-provider-read-timeout is longer."`
 	StandbyWait   time.Duration `yaml:"standbyWait" placeholder:"TIME" help:"How long a request of external-dns waits while another replica leads; default: maxWait. external-dns's --webhook-provider-read-timeout must be longer."`
-	PagesListen   string        `yaml:"pagesListen" placeholder:"HOST:PORT" help:"Address of the pages that show all names and zones; default: that of /metrics. With 127.0.0.1:8081 only those see them who may forward a port to the pod."`
+	PagesListen   string        `yaml:"pagesListen" placeholder:"HOST:PORT" help:"Address at which every client can read the pages that show all names and zones; it can equal metricsListen. Default: the port of /metrics, but only on loopback, as with kubectl port-forward."`
 	Lease         string        `yaml:"lease" placeholder:"NAME" help:"Lease in the pod's namespace that elects the one replica that writes; the others stand by. Without it, run one replica only."`
 	SingleReplica bool          `yaml:"singleReplica" help:"No other replica runs, except while this one is replaced. So it continues to write when it cannot renew the Lease, until another one has taken it."`
 	StateLease    string        `yaml:"stateLease" placeholder:"NAME" help:"Lease in the pod's namespace that keeps blocked deletions and unstable addresses across restarts; default: server.lease."`
@@ -180,11 +180,9 @@ func (s Server) validate() error {
 		errs.Add("metricsListen", s.MetricsListen, "is also the address of the webhook protocol; must be another one")
 	}
 	switch s.PagesListen {
-	case "": // the pages have the address of /metrics
+	case "", s.MetricsListen: // the pages have the port of /metrics
 	case s.Listen:
 		errs.Add("pagesListen", s.PagesListen, "is also the address of the webhook protocol; must be another one")
-	case s.MetricsListen:
-		errs.Add("pagesListen", s.PagesListen, "is also the address of /metrics; must be another one, or empty to have both there")
 	default:
 		errs = append(errs, checkListen("pagesListen", s.PagesListen))
 	}

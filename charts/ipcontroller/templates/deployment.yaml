@@ -122,6 +122,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            {{- if or .Values.openPages (and .Values.service.enabled (ne .Values.service.type "ClusterIP")) }}
+            - {name: OPEN_PAGES, value: "true"}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -31,8 +31,9 @@ const drainTimeout = 15 * time.Second
 type listeners struct {
 	protocol, operations net.Listener
 	pages                net.Listener // nil if the operations listener serves the pages
-	// replicaPath is a random path at which the operations listener also serves the pages. Other replicas read the path from the Lease. So
-	// they reach the pages even if the pages listener is on loopback, and other clients of the metrics port do not.
+	hasOpenPages         bool         // the operations listener serves the pages to all clients, and not only on loopback
+	// replicaPath is a random path at which the operations listener also serves the pages. Other replicas and our commands read the path
+	// from the Lease. So they reach the pages from outside of the pod, and other clients of the metrics port do not.
 	replicaPath string
 	log         *slog.Logger
 }
@@ -60,9 +61,11 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen for metrics and probes: %w", err), protocol.Close())
 	}
-	l := &listeners{protocol: protocol, operations: operations, log: log}
-	if s.PagesListen != "" {
-		l.replicaPath = "/replicas/" + rand.Text()
+	l := &listeners{
+		protocol: protocol, operations: operations, log: log,
+		hasOpenPages: s.PagesListen == s.MetricsListen, replicaPath: "/replicas/" + rand.Text(),
+	}
+	if s.PagesListen != "" && !l.hasOpenPages {
 		if l.pages, err = lc.Listen(ctx, "tcp", s.PagesListen); err != nil {
 			return nil, errors.Join(fmt.Errorf("listen for pages: %w", err), l.close())
 		}
@@ -106,7 +109,7 @@ func (l *listeners) close() error {
 }
 
 // serve serves until ctx ends and running requests of external-dns are completed. Operations and pages are served until it returns.
-func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations *chi.Mux, pages http.Handler) error {
+func (l *listeners) serve(ctx context.Context, protocol, operations, pages http.Handler) error {
 	const maxServers = 3 // for the protocol, operations and pages
 	failed := make(chan error, maxServers)
 	start := func(on net.Listener, h http.Handler) *http.Server {
@@ -118,9 +121,6 @@ func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations
 	if l.pages != nil {
 		pagesServer := start(l.pages, pages)
 		defer pagesServer.Close()
-		operations.Handle(l.replicaPath+"/*", http.StripPrefix(l.replicaPath, pages))
-	} else {
-		operations.NotFound(pages.ServeHTTP)
 	}
 	operationsServer := start(l.operations, operations)
 	defer operationsServer.Close()
@@ -142,9 +142,17 @@ func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations
 	return nil
 }
 
-// operationsHandler serves metrics and probes.
-func operationsHandler(metrics prometheus.Gatherer, ready http.Handler) *chi.Mux {
+// operationsHandler serves metrics and probes, and the pages to the clients that may read them.
+func (l *listeners) operationsHandler(metrics prometheus.Gatherer, ready, pages http.Handler) http.Handler {
 	r := chi.NewRouter()
+	r.Handle(l.replicaPath+"/*", http.StripPrefix(l.replicaPath, pages))
+	if !l.hasOpenPages {
+		pages = httpserver.LoopbackOnly(pages, "server.pagesListen, or webhook.pagesListen in the chart")
+		ready = withReasonsOnLoopback(ready)
+	}
+	if l.pages == nil {
+		r.NotFound(pages.ServeHTTP)
+	}
 	r.Handle("/metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	r.Get("/healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ok\n")) })
 	r.Method(http.MethodGet, "/readyz", ready)

@@ -169,7 +169,7 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 
 	ownPages := s.withDiagnosis(page.Handler(s.PageSource, s.invocation.ProgramVersion))
 	pages := s.leadership.leaderPages(ownPages)
-	operations := operationsHandler(prometheus.GathererFunc(s.gatherInScope), &s.readyz)
+	operations := l.operationsHandler(prometheus.GathererFunc(s.gatherInScope), &s.readyz, pages)
 	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operations, pages)
 }
 

@@ -1,5 +1,4 @@
 log: {format: json}
-server: {pagesListen: "127.0.0.1:8081"}
 rails: {maxDeleteShare: 0.3, maxDeleteMin: 10}
 externalDNS:                 # must match the flags of external-dns in base/webhook.yaml
   txtOwnerID: spoke-1

@@ -30,11 +30,11 @@ and the reasons.
     spokedns explain ingress/shop/front -n dns --wait=60s
 
 The first runs in the webhook's pod, with kubectl exec. If that fails, it needs
-permission to get pods/proxy, and an API server that can reach the pages. The
-last waits until DNS returns what the object specifies now, and fails with the
-reason if it does not. Without either permission, an object is explained from
-its Events. As with kubectl, -n can also be the namespace of the object, as in
-ingress/front -n shop.`
+permission to get pods/proxy and the webhook's Lease, and an API server that can
+reach the pod. The last waits until DNS returns what the object specifies now,
+and fails with the reason if it does not. Without these permissions, an object
+is explained from its Events. As with kubectl, -n can also be the namespace of
+the object, as in ingress/front -n shop.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {

@@ -2,6 +2,7 @@
 package pages
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,9 +10,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/page"
 )
 
@@ -24,7 +27,7 @@ type Client struct {
 	Base *url.URL
 }
 
-// UnreachableError means that a request got no response, or one from a proxy instead of the webhook.
+// UnreachableError means that a request got no response, a refusal, or a response from a proxy instead of the webhook.
 type UnreachableError struct{ error }
 
 func (e *UnreachableError) Unwrap() error { return e.error }
@@ -72,6 +75,10 @@ func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, err
 		return nil, errors.New(problem.Error)
 	case problem.Message != "":
 		return nil, &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: problem.Message}}
+	case resp.StatusCode == http.StatusForbidden:
+		const maxLength = 300
+		reason := secret.Clipped(strings.TrimSpace(string(body)), maxLength)
+		return nil, &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: cmp.Or(reason, resp.Status)}}
 	case resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout:
 		return nil, &UnreachableError{fmt.Errorf("%s responds with %s", from.Redacted(), resp.Status)}
 	}

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 )
@@ -36,7 +34,7 @@ func (c *Connection) Ask(ctx context.Context, q Query) ([]byte, error) {
 	case !c.inCluster:
 		return c.askDirectly(q)
 	case c.Service != "":
-		return c.askThroughProxy(q, cmp.Or(c.Namespace, "default"), "service", c.Service)
+		return c.askThroughProxy(q, cmp.Or(c.Namespace, "default"), proxyTarget{kind: "service", name: c.Service, port: c.Port})
 	}
 
 	p, err := c.find(ctx) // again for each query, because a pod can be replaced while a command waits
@@ -55,15 +53,18 @@ func (c *Connection) askPod(ctx context.Context, p *Pod, q Query) ([]byte, error
 	if execErr == nil {
 		out, err := p.ask(ctx, q, c.Port)
 		hasRun := err == nil || errors.Is(err, errKilled) || errors.As(err, new(CommandError))
-		if hasRun || !p.servesPagesAt(c.Port) {
+		if hasRun {
 			return out, err
 		}
 		execErr = err
 	}
 
-	out, err := c.askThroughProxy(q, p.Namespace, "pod", p.Name)
-	if errors.As(err, new(*pages.UnreachableError)) {
-		c.execErr = nil
+	out, err := c.askPodThroughProxy(ctx, p, q)
+	c.execErr = nil
+	switch {
+	case errors.Is(err, errNoProxyTarget):
+		return nil, errors.Join(execErr, err)
+	case errors.As(err, new(*pages.UnreachableError)):
 		return nil, errors.Join(errors.New(execErr.Error()), err) // callers must only find the status of the last attempt
 	}
 	c.execErr = execErr
@@ -107,31 +108,4 @@ func (c *Connection) askDirectly(q Query) ([]byte, error) {
 		return nil, fmt.Errorf("%w; check --url, and that the webhook runs", err)
 	}
 	return out, err
-}
-
-// askThroughProxy runs a query with the API server's proxy to a pod or a service.
-func (c *Connection) askThroughProxy(q Query, namespace, kind, name string) ([]byte, error) {
-	cfg, err := c.API()
-	if err != nil {
-		return nil, err
-	}
-	client, err := rest.HTTPClientFor(cfg)
-	if err != nil {
-		return nil, err
-	}
-	server, _, err := rest.DefaultServerUrlFor(cfg)
-	if err != nil {
-		return nil, err
-	}
-
-	base := server.JoinPath("api", "v1", "namespaces", namespace, kind+"s", fmt.Sprintf("%s:%d", name, c.Port), "proxy")
-	out, err := q.Run(&pages.Client{HTTP: client, Base: base})
-	if !errors.As(err, new(*pages.UnreachableError)) {
-		return out, err
-	}
-	err = fmt.Errorf("the API server's proxy to port %d of %s %s/%s has failed: %w", c.Port, kind, namespace, name, err)
-	if errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "error trying to reach service") {
-		return nil, fmt.Errorf("%w. A firewall or a NetworkPolicy may block that port. With kubectl exec, the command does not need it", err)
-	}
-	return nil, err
 }

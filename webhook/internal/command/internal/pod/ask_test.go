@@ -9,8 +9,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/program/httpserver"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
 )
 
@@ -25,21 +29,35 @@ func exits(status int, message string) string {
 	return fmt.Sprintf(`printf partial; printf '%s\ncommand terminated with exit code %d\n' >&2; exit %[2]d`, message, status)
 }
 
+// refusedByWebhook is the result of the proxy if the webhook only serves its pages on loopback.
+const refusedByWebhook = -1
+
 // fakeCluster has the pod dns/a.
 type fakeCluster struct {
 	kubectl     string // a script; "" if kubectl is not installed
 	proxy       int    // the HTTP status of the API server's proxy; 0 if it must not be used
 	pagesListen string
+	lease       int // the HTTP status of a request for the Lease, which the pod b holds; 0 if the pod has no Lease
 }
 
 func (f fakeCluster) connect(t *testing.T) *Connection {
 	t.Helper()
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
+		args := map[bool]string{true: `["--lease=hook"]`, false: "[]"}[f.lease != 0]
 		switch {
+		case q.URL.Path == "/apis/coordination.k8s.io/v1/namespaces/dns/leases/hook" && f.lease == http.StatusOK:
+			fmt.Fprintf(w, `{"metadata":{"annotations":{"dns.spokedns.io/leader-address":"b [fd00::5]:8080/replicas/RANDOM"}},
+				"spec":{"holderIdentity":"b","renewTime":%q}}`, time.Now().UTC().Format(metav1.RFC3339Micro))
+		case q.URL.Path == "/apis/coordination.k8s.io/v1/namespaces/dns/leases/hook":
+			http.Error(w, `{"kind":"Status","message":"cannot get resource leases"}`, f.lease)
+		case q.URL.Path == "/api/v1/namespaces/dns/pods/b:8080/proxy/replicas/RANDOM/names":
+			fmt.Fprint(w, `"from the leader"`)
+		case f.proxy == refusedByWebhook && strings.Contains(q.URL.Path, "/proxy/"):
+			httpserver.LoopbackOnly(nil, "pagesListen").ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/names", nil))
 		case q.URL.Path == "/api/v1/namespaces/dns/pods":
 			fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[{"metadata":{"namespace":"dns","name":"a"},
-				"spec":{"containers":[{"name":"webhook","env":[{"name":"PAGES_LISTEN","value":%q}]}]}}]}`, f.pagesListen)
+				"spec":{"containers":[{"name":"webhook","args":%s,"env":[{"name":"PAGES_LISTEN","value":%q}]}]}}]}`, args, f.pagesListen)
 		case q.URL.Path == "/api/v1/namespaces/default/pods":
 			w.WriteHeader(http.StatusForbidden)
 		case f.proxy == 0 || q.URL.Path != "/api/v1/namespaces/dns/pods/a:8080/proxy/names":
@@ -98,6 +116,9 @@ func TestAskUsesTheProxyOnlyIfExecFails(t *testing.T) {
 		"exec":          {fakeCluster{kubectl: echoes}, inPod + " --url=http://127.0.0.1:8080/"},
 		"private pages": {fakeCluster{kubectl: echoes, pagesListen: "127.0.0.1:7981"}, inPod},
 		"no permission": {fakeCluster{kubectl: forbidden, proxy: 200}, `"proxied"`},
+		"with a Lease":  {fakeCluster{kubectl: forbidden, proxy: refusedByWebhook, lease: 200}, `"from the leader"`},
+		"own listener":  {fakeCluster{kubectl: forbidden, pagesListen: "127.0.0.1:7981", lease: 200}, `"from the leader"`},
+		"open pages":    {fakeCluster{kubectl: forbidden, pagesListen: ":8080", proxy: 200, lease: 403}, `"proxied"`},
 		"no kubectl":    {fakeCluster{proxy: 200}, `"proxied"`},
 		"another image": {fakeCluster{kubectl: exits(127, "no such file"), proxy: 200}, `"proxied"`},
 		"no loopback":   {fakeCluster{kubectl: exits(1, `spokedns: Get "http://127.0.0.1:8080/names": refused`), proxy: 200}, `"proxied"`},
@@ -118,6 +139,7 @@ func TestAskNamesTheCause(t *testing.T) {
 		"bad gateway":   {fakeCluster{proxy: 502}, "kubectl $PATH 8080 502", false},
 		"no permission": {fakeCluster{kubectl: forbidden, proxy: 403}, "pods/exec pods/proxy", true},
 		"private pages": {fakeCluster{kubectl: forbidden, pagesListen: "127.0.0.1:7981"}, "pods/exec", true},
+		"hidden Lease":  {fakeCluster{kubectl: forbidden, proxy: refusedByWebhook, lease: 403}, "pods/exec leases loopback", true},
 		"killed":        {fakeCluster{kubectl: exits(137, "")}, "ended again", false},
 	} {
 		out, err := askForNames(t, c.connect(t))

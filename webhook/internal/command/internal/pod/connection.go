@@ -25,7 +25,7 @@ type Connection struct {
 	program.Kubernetes
 	Namespace string `short:"n" env:"-" placeholder:"NAME" group:"Kubernetes" help:"Namespace of the webhook. Default: default, that of the context, or the only one that has a webhook."`
 	Pod       string `env:"-" placeholder:"NAME" group:"Kubernetes" help:"Its pod. Default: the pod of the chart."`
-	Service   string `env:"-" placeholder:"NAME" group:"Kubernetes" help:"Its Service, instead of a pod."`
+	Service   string `env:"-" placeholder:"NAME" group:"Kubernetes" help:"Its Service, instead of a pod. The webhook must serve its pages to all clients (server.pagesListen)."`
 	Port      int    `env:"-" placeholder:"PORT" default:"8080" group:"Kubernetes" help:"Port of its pages."`
 
 	userAgent string
