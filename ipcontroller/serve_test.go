@@ -53,7 +53,9 @@ func sendRequest(t *testing.T, method, url string) (int, http.Header, string) {
 
 func TestOtherPodsOnlyReadMetricsAndProbes(t *testing.T) {
 	s := newSite(t)
-	closed, open := s.start("a"), s.start("b", "--open-pages")
+	closed := s.start("a")
+	s.args = append(s.args, "--open-pages")
+	open := s.start("b")
 	for path, want := range map[string]int{"/": 403, "/raw": 403, "/metrics": 200, "/healthz": 200} {
 		if status, body := closed.getAt("10.244.0.5", path); status != want {
 			t.Errorf("%s: got %d %q, want %d", path, status, body, want)
