@@ -181,7 +181,8 @@ check:
   enabled: true
 
 setup:
-  # Run "corednsconfig central-setup" (docs/landscape/central-without-helm.md) in a Job after installations and upgrades. Otherwise, run it yourself.
+  # Run "corednsconfig central-setup" (docs/landscape/central-without-helm.md) in a Job after installations and upgrades, and in a
+  # Deployment whenever etcd has lost its data. Otherwise, run it yourself.
   enabled: true
   image:
     # Image repository. Default: corednsconfig in global.spokednsRegistry.
@@ -195,7 +196,7 @@ setup:
   # Secret with passwords of etcd users, by user name, such as skydns.cluster.workload01. Other users log in with a certificate of that
   # common name, and their earlier passwords stop working. Default: existing passwords are kept.
   passwordsSecret: ""
-  # CPU and memory of the Job.
+  # CPU and memory of the Jobs, and of the Deployment.
   resources:
     requests: {cpu: 10m, memory: 32Mi}
     limits: {memory: 128Mi}

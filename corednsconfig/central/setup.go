@@ -10,7 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // SetupOptions are the options of the command central-setup.
@@ -20,31 +23,60 @@ type SetupOptions struct {
 	Config    string        `name:"config" env:"-" help:"File that describes the central DNS." placeholder:"FILE" required:""`
 	Passwords string        `name:"passwords" env:"-" help:"Directory of password files, each named after its user. Users without a file authenticate with a certificate issued to their name." placeholder:"DIRECTORY"`
 	Timeout   time.Duration `name:"timeout" env:"-" help:"Overall timeout. etcd needs about 0.1 s per password." default:"10m"`
+	Watch     bool          `name:"watch" env:"-" help:"Keep running, and only set etcd up whenever its authentication is off, as after a loss of its data. The timeout applies to each setup."`
 }
 
 // Setup configures etcd as the file describes: users and roles, the keys of the zones, and finally authentication. It
 // writes one line to w for each change, and while it waits for etcd. It can be repeated, and must be after changes of the file or a
-// password.
+// password. With Watch, it runs until ctx ends.
 func Setup(ctx context.Context, o SetupOptions, w io.Writer) error {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Minute)
-	c, err := Load(o.Config)
-	if err := errors.Join(err, o.Validate()); err != nil {
-		return fmt.Errorf("central-setup: %w", err)
-	}
-
-	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
-	defer cancel()
-	changed, err := o.setup(ctx, c.Landscape, w)
-	for _, line := range changed {
-		fmt.Fprintln(w, line)
-	}
-	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
+	_, err := Load(o.Config)
+	switch err = errors.Join(err, o.Validate()); {
+	case err != nil:
+	case o.Watch:
+		o.watch(ctx, w)
+	default:
+		err = o.run(ctx, w)
 	}
 	if err != nil {
 		return fmt.Errorf("central-setup: %w", err)
 	}
 	return nil
+}
+
+// run sets etcd up once, with the current contents of the files.
+func (o SetupOptions) run(ctx context.Context, w io.Writer) error {
+	c, err := Load(o.Config)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
+	defer cancel()
+	for {
+		changed, err := o.setup(ctx, c.Landscape, w)
+		for _, line := range changed {
+			fmt.Fprintln(w, line)
+		}
+		if isConcurrentChange(err) && sleep.For(ctx, sleep.Jitter(ctx, time.Second)) == nil {
+			continue
+		}
+		if err != nil && ctx.Err() != nil {
+			err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
+		}
+		return err
+	}
+}
+
+// isConcurrentChange reports whether another setup has changed the users at the same time. A new etcd gets both the chart's Job and the
+// setup that watches it.
+func isConcurrentChange(err error) bool {
+	for ; err != nil; err = errors.Unwrap(err) {
+		if isError(err, rpctypes.ErrUserNotFound) || isError(err, rpctypes.ErrUserAlreadyExist) || isError(err, rpctypes.ErrAuthOldRevision) {
+			return true
+		}
+	}
+	return false
 }
 
 // Validate returns one error for each invalid option.

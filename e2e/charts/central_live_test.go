@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"math/big"
 	"net"
@@ -20,10 +21,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/miekg/dns"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -59,11 +62,72 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 }
 
+// No Job runs in this test. The center has neither corednsconfig nor a user who would repair it.
+func TestTheCentralEtcdGetsItsPermissionsBackAfterALossOfItsData(t *testing.T) {
+	c := newLocalCentralDNS(t, render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml",
+		"--set", "etcd.replicas=1,landscape.nameServers={192.0.2.53},setup.passwordsSecret=passwords",
+		"--set", "landscape.clusters[0].name=dev,landscape.clusters[1].name=prod"))
+	c.writeConfigFiles()
+	c.writeFile("etcd-passwords/skydns.cluster.prod", "secret")
+	c.ca.issue("dev", "skydns.cluster.dev")
+	c.startWatch()
+
+	dev := etcdclient.Options{
+		Endpoints: []string{c.toLocal.Replace("https://127.0.0.1:2379")},
+		CAFile:    c.dir + "/dev/ca.crt", CertFile: c.dir + "/dev/tls.crt", KeyFile: c.dir + "/dev/tls.key",
+	}
+	prod := dev
+	prod.Username, prod.PasswordFile = "skydns.cluster.prod", c.dir+"/etcd-passwords/skydns.cluster.prod"
+	for range 2 {
+		etcd := c.startEtcd()
+		c.awaitWrite(dev, "prod", rpctypes.ErrPermissionDenied)
+		c.awaitWrite(dev, "dev", nil)
+		c.awaitWrite(prod, "prod", nil)
+		etcd.Kill()
+		if err := os.RemoveAll(filepath.Join(c.dir, "data")); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// startWatch runs the container that repeats the setup.
+func (c *localCentralDNS) startWatch() {
+	c.Helper()
+	program, err := stack.Program(c.Context(), "corednsconfig")
+	if err != nil {
+		c.Fatal(err)
+	}
+	args := get[appsv1.Deployment](c.release, "Deployment", "edge-central-dns-watch").Spec.Template.Spec.Containers[0].Args
+	if _, err := c.processes.Start(c.Context(), "watch", nil, exec.Command(program, c.localArgs(args)...)); err != nil {
+		c.Fatal(err)
+	}
+}
+
+// awaitWrite waits until a user's write of a name in a cluster's zone has the wanted result.
+func (c *localCentralDNS) awaitWrite(user etcdclient.Options, cluster string, want error) {
+	c.Helper()
+	err := stack.Eventually(c.Context(), stack.Patience, func(ctx context.Context) error {
+		client, err := etcdclient.Connect(ctx, user, stack.Patience)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		if _, err := client.Put(ctx, "/skydns/cluster/openmcp/"+cluster+"/pay/x", `{"host": "10.9.9.9"}`); !errors.Is(err, want) {
+			return fmt.Errorf("a write to %s: got %s, want %s", cluster, fmt.Sprint(err), fmt.Sprint(want))
+		}
+		return nil
+	})
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
 // localCentralDNS runs the containers of a release as local processes.
 type localCentralDNS struct {
 	*testing.T
 	release   release
 	processes *stack.Stack
+	ca        *certificates
 	dir       string            // takes the place of all volumes
 	toLocal   *strings.Replacer // replaces the pods' paths, host names and ports
 
@@ -73,10 +137,10 @@ type localCentralDNS struct {
 func newLocalCentralDNS(t *testing.T, r release) *localCentralDNS {
 	t.Helper()
 	c := &localCentralDNS{T: t, release: r, processes: stack.ForTest(t), dir: t.TempDir()}
-	tls := newCertificates(t, c.dir)
-	tls.issue("etcd-tls", "etcd")
-	tls.issue("etcd-client", "skydns.coredns")
-	tls.issue("etcd-root", "root")
+	c.ca = newCertificates(t, c.dir)
+	c.ca.issue("etcd-tls", "etcd")
+	c.ca.issue("etcd-client", "skydns.coredns")
+	c.ca.issue("etcd-root", "root")
 
 	ports := freePorts(t, 8)
 	c.etcdMetricsPort, c.dnsPort, c.readyPort = ports[0], ports[1], ports[2]
@@ -139,20 +203,22 @@ func (c *localCentralDNS) localArgs(args []string) (local []string) {
 	return local
 }
 
-func (c *localCentralDNS) startEtcd() {
+func (c *localCentralDNS) startEtcd() *stack.Part {
 	etcd := get[appsv1.StatefulSet](c.release, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0]
-	c.start("etcd", listens(c.etcdMetricsPort), c.localArgs(etcd.Args)...)
+	return c.start("etcd", listens(c.etcdMetricsPort), c.localArgs(etcd.Args)...)
 }
 
-func (c *localCentralDNS) start(tool string, ready func(context.Context) error, args ...string) {
+func (c *localCentralDNS) start(tool string, ready func(context.Context) error, args ...string) *stack.Part {
 	c.Helper()
 	program, err := stack.Tool(tool)
 	if err != nil {
 		c.Fatal(err)
 	}
-	if _, err := c.processes.Start(c.Context(), tool, ready, exec.Command(program, args...)); err != nil {
+	part, err := c.processes.Start(c.Context(), tool, ready, exec.Command(program, args...))
+	if err != nil {
 		c.Fatal(err)
 	}
+	return part
 }
 
 func (c *localCentralDNS) runSetupJobAndExpect(message string) {

@@ -22,21 +22,30 @@ func (h *suite) replacesEtcdMember() {
 	}
 }
 
-// rebuildsEtcd deletes the data of all members, and restores the users and the zones' own keys.
+// rebuildsEtcd deletes the data of all members. The users and the zones' own keys return as soon as the pod that watches etcd runs.
 func (h *suite) rebuildsEtcd() {
+	h.kubectl(release.Center, "scale", "deploy/dns-central-dns-watch", "--replicas=0")
+	h.kubectl(release.Center, "wait", "--for=delete", "pod", "--selector=app.kubernetes.io/component=watch", "--timeout=5m")
 	deleteAllVolumesAndPods := h.documented(centralRunbook("EtcdWithoutLeader"), "`(kubectl .* delete .*?)`")
 	h.runAtCenter(deleteAllVolumesAndPods)
 	h.awaitReady(release.Center)
 
 	// The empty etcd has no users, which also shows in its metrics.
-	printAuthStatus := h.documented(centralRunbook("EtcdWithoutUsers"), `\$ (etcdctl .*)`)
+	page := centralRunbook("EtcdWithoutUsers")
+	printAuthStatus := h.documented(page, `\$ (etcdctl .*)`)
 	h.expectContains(h.runAtCenter(printAuthStatus), "Authentication Status: false")
 	metrics := h.kubectl(release.Center, "get", "--raw", "/api/v1/namespaces/center/pods/dns-central-dns-etcd-0:2381/proxy/metrics")
 	h.expectContains(metrics, "\netcd_debugging_auth_revision 1\n")
 
-	createSetupJob := h.documented(centralRunbook("EtcdWithoutUsers"), `(helm get hooks .*)`)
-	h.runAtCenter(createSetupJob)
-	h.kubectl(release.Center, "wait", "--for=condition=Complete", "job/dns-central-dns-setup", "--timeout=5m")
+	h.kubectl(release.Center, "scale", "deploy/dns-central-dns-watch", "--replicas=1")
+	h.awaitReady(release.Center)
+	printLog := h.documented(page, `\$ (kubectl .* logs .*)`)
+	h.eventually(func(context.Context) error {
+		if log := h.runAtCenter(printLog); !strings.Contains(log, "authentication is on") {
+			return fmt.Errorf("the setup is not repeated: %s", log)
+		}
+		return nil
+	})
 	h.expectContains(h.runAtCenter(printAuthStatus), "Authentication Status: true")
 	h.awaitAnswer(h.centralAddr(), "ns.dns.openmcp.cluster", "A", release.CentralAddress)
 	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)

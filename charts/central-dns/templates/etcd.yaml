@@ -256,6 +256,9 @@ spec:
               {{- include "central.selector" (list $ "setup") | nindent 14 }}
         - podSelector:
             matchLabels:
+              {{- include "central.selector" (list $ "watch") | nindent 14 }}
+        - podSelector:
+            matchLabels:
               {{- include "central.selector" $who | nindent 14 }}
         {{- if $.Values.tls.createCA }}
         # It creates the users of joining clusters.

@@ -30,54 +30,31 @@ spec:
         {{- include "central.trustAnnotation" . | nindent 8 }}
     spec:
       restartPolicy: OnFailure
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        {{- include "central.podSecurityContext" . | nindent 8 }}
-      {{- with include "central.pullSecrets" . | fromJsonArray }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
+      {{- include "central.setupPod" (list .) | nindent 6 }}
+---
+{{- $who = list . "watch" }}
+# An etcd that has lost its data has no users, and lets each cluster write all names. This repeats the setup.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}-watch
+  namespace: {{ .Release.Namespace | toYaml }}
+  labels:
+    {{- include "central.labels" $who | nindent 4 }}
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      {{- include "central.selector" $who | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "central.labels" $who | nindent 8 }}
+        {{- include "central.podLabels" . | nindent 8 }}
+      {{- with include "central.trustAnnotation" . }}
+      annotations:
+        {{- . | nindent 8 }}
       {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . | toYaml }}
-      {{- end }}
-      containers:
-        - name: setup
-          image: {{ include "central.setupImage" . }}
-          imagePullPolicy: {{ .Values.setup.image.pullPolicy }}
-          args:
-            - central-setup
-            - --config=/etc/spokedns/central.yaml
-            {{- range (include "central.endpoints" . | fromJson).urls }}
-            - --endpoints={{ . }}
-            {{- end }}
-            - --tls-ca-file=/etc/etcd-root/ca.crt
-            - --tls-cert-file=/etc/etcd-root/tls.crt
-            - --tls-key-file=/etc/etcd-root/tls.key
-            {{- if .Values.setup.passwordsSecret }}
-            - --passwords=/etc/etcd-passwords
-            {{- end }}
-            - --timeout=4m
-          terminationMessagePolicy: FallbackToLogsOnError
-          securityContext:
-            {{- include "central.securityContext" . | nindent 12 }}
-          resources:
-            {{- toYaml .Values.setup.resources | nindent 12 }}
-          volumeMounts:
-            - {name: config, mountPath: /etc/spokedns, readOnly: true}
-            - {name: etcd-root, mountPath: /etc/etcd-root, readOnly: true}
-            {{- if .Values.setup.passwordsSecret }}
-            - {name: passwords, mountPath: /etc/etcd-passwords, readOnly: true}
-            {{- end }}
-      volumes:
-        - name: config
-          configMap:
-            name: {{ $name }}
-            items: [{key: central.yaml, path: central.yaml}]
-        - name: etcd-root
-          {{- include "central.tlsVolume" (list . (include "central.rootSecret" .)) | nindent 10 }}
-        {{- with .Values.setup.passwordsSecret }}
-        - name: passwords
-          secret: {secretName: {{ . }}, defaultMode: 0440}
-        {{- end }}
+    spec:
+      {{- include "central.setupPod" (list . "--watch") | nindent 6 }}
 {{- end }}

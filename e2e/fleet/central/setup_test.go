@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 	"github.com/spokedns/spokedns/corednsconfig/etcdlint"
@@ -63,4 +65,33 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 		}
 	}
 	t.Errorf("central-setup does not name the missing client certificate while it waits: %v", lines.Err())
+}
+
+// A new etcd gets the chart's Job and the setup that watches it at the same time. Both replace the users that have a password.
+func TestTwoSetupsCanRunAtOnce(t *testing.T) {
+	t.Parallel()
+	const user = "skydns.cluster.c1"
+	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
+	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
+	c.must(err)
+	const config = "landscape: {zones: [%s], clusters: [{name: c1}, {name: c2}, {name: c3}]}\nserver: {etcd: {endpoints: [%q]}}\n"
+	options := central.SetupOptions{
+		Config: stack.TempFile(t, "central.yaml", fmt.Appendf(nil, config, base, etcd.Endpoint)), Timeout: waitTimeout,
+		Passwords: filepath.Dir(stack.TempFile(t, user, []byte(clusterPassword))),
+		Options: etcdclient.Options{
+			Endpoints: []string{etcd.Endpoint}, CAFile: etcd.CAFile, CertFile: etcd.CertFile, KeyFile: etcd.KeyFile,
+			Username: "root", PasswordFile: stack.TempFile(t, "root", []byte(rootPassword)),
+		},
+	}
+
+	var setups errgroup.Group
+	for range 2 {
+		setups.Go(func() error { return central.Setup(t.Context(), options, io.Discard) })
+	}
+	c.must(setups.Wait())
+	client, err := etcd.ClientAs(user, clusterPassword)
+	c.must(err)
+	defer client.Close()
+	_, err = client.Put(t.Context(), "/skydns/example/lab/c1/app/x", "{}")
+	c.must(err)
 }
