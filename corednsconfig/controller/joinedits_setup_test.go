@@ -46,7 +46,7 @@ corednsconfig:
     image: {repository: registry.example.org/spokedns/webhook}
 `
 
-// workingValues returns the values of the example landscape-center, overridden by further ones.
+// workingValues returns the values of the example landscape-center with the source of openMCP, overridden by further ones.
 func workingValues(t *testing.T, name, further string) edittest.Object {
 	t.Helper()
 	text, err := os.ReadFile(path.Join(chartsDir, "spokedns/examples/landscape-center.yaml"))
@@ -54,6 +54,7 @@ func workingValues(t *testing.T, name, further string) edittest.Object {
 	if err := errors.Join(err, yaml.Unmarshal(text, &example), yaml.Unmarshal([]byte(further), &overrides)); err != nil {
 		t.Fatal(err)
 	}
+	example["corednsconfig"].(map[string]any)["sources"] = []any{"Kubeconfig", "OpenMCP"}
 	return edittest.Object{Kind: "values", Name: name, Fields: valuesutil.CoalesceTables(overrides, example)}
 }
 

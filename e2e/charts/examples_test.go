@@ -52,7 +52,8 @@ func expectedAnswers() map[string]example {
 		"k8s-gateway": { // like k8s_gateway, it does not read external-dns.kubernetes.io/hostname
 			want: views{"default": ownAddresses().without("status", "mqtt", "db").with(loadBalancers)},
 		},
-		"landscape-center": {},
+		"landscape-center":  {},
+		"landscape-openmcp": {},
 		"landscape-cluster": { // it only reads Services of the type LoadBalancer
 			zone: "workload01.openmcp.cluster", want: views{"internal": ownAddresses().without("status", foreignMX)},
 		},

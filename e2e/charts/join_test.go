@@ -1,6 +1,7 @@
 package charts_test
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -37,6 +39,39 @@ func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
 	unstructured.RemoveNestedField(install, "values", "image", "tag") // the page has no version
 	if diff := cmp.Diff(documented["spec"], any(spec)); diff != "" {
 		t.Errorf("page -, chart +:\n%s", diff)
+	}
+}
+
+// Only openMCP keeps kubeconfigs in namespaces that are not known in advance.
+func TestOnlyTheExampleForOpenMCPReadsSecretsOfAllNamespaces(t *testing.T) {
+	examples, err := filepath.Glob(exampleFile("*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := chartDir(t, "spokedns")
+	var got []string
+	for _, example := range examples {
+		for _, role := range all[rbacv1.ClusterRole](render(t, dir, example), "ClusterRole") {
+			if slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "secrets") }) {
+				got = append(got, caseName(example))
+			}
+		}
+	}
+	if diff := cmp.Diff([]string{"landscape-openmcp"}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestClustersOfOpenMCPGetTheSameAsThoseOfTheTutorial(t *testing.T) {
+	tutorial, _ := joinForwarding(render(t, chartDir(t, "spokedns"), exampleFile("landscape-center")))
+	r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-openmcp"))
+	openMCP, _ := joinForwarding(r)
+	if diff := cmp.Diff(tutorial, openMCP); diff != "" {
+		t.Error(diff)
+	}
+	args := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec.Containers[0].Args
+	if !slices.Contains(args, "--source=OpenMCP") {
+		t.Errorf("corednsconfig has %q", args)
 	}
 }
 

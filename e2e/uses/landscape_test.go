@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
-// The addresses in landscape-center.yaml. They exist only in the nodes' network namespaces.
+// The addresses in the examples of the center. They exist only in the nodes' network namespaces.
 const (
 	centralDNSAddress  = "192.0.2.53"
 	centralEtcdAddress = "192.0.2.54"
@@ -56,7 +56,7 @@ type landscape struct {
 	chart              string               // the directory of a copy of chart spokedns
 }
 
-// The center is installed from its example. One cluster joins with an openMCP Cluster, the other with a kubeconfig Secret.
+// The center is installed from the example for openMCP. One cluster joins with an openMCP Cluster, the other with a kubeconfig Secret.
 func TestClustersJoinALandscape(t *testing.T) {
 	const route, ingress = "shop.workload01.openmcp.cluster", "portal.platform.openmcp.cluster"
 	l := startLandscape(t)
@@ -154,7 +154,7 @@ func (l *landscape) close(c *cluster.Cluster) {
 	}
 }
 
-// installCenter installs the example with shorter intervals, and gives its load balancers their addresses.
+// installCenter installs the example with a second source and shorter intervals, and gives its load balancers their addresses.
 func (l *landscape) installCenter() {
 	l.env = release.New(l.TempDir())
 	l.env.Cluster = l.platform
@@ -163,7 +163,8 @@ func (l *landscape) installCenter() {
 	l.helm("dependency", "build", "--skip-refresh", l.chart)
 	l.must(l.env.Namespace(l.Context(), "dns"))
 	l.kubectl(l.platform, "", "apply", "--filename", filepath.Join(stack.Root(), "e2e", "fleet", "testdata", "clusters.yaml"))
-	l.helm("install", "dns", l.chart, "--values", filepath.Join(l.chart, "examples", "landscape-center.yaml"),
+	l.helm("install", "dns", l.chart, "--values", filepath.Join(l.chart, "examples", "landscape-openmcp.yaml"),
+		"--set=corednsconfig.sources={OpenMCP,Kubeconfig}",
 		"--set=corednsconfig.discover=2s,corednsconfig.extraArgs={--drift=5s}")
 	l.setAddress("dns", "service/dns-central-dns", centralDNSAddress)
 	l.setAddress("dns", "service/dns-central-dns-etcd", centralEtcdAddress)

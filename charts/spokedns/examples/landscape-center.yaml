@@ -1,5 +1,5 @@
-# The center of a landscape (a fleet of clusters). An openMCP Cluster, or a kubeconfig Secret in this namespace, is all that a cluster
-# needs: it then publishes its names in CLUSTER.openmcp.cluster, and resolves those of all others (docs/landscape.md).
+# The center of a landscape (a fleet of clusters). A kubeconfig Secret in this namespace is all that a cluster needs: it then publishes its
+# names in CLUSTER.openmcp.cluster, and resolves those of all others (docs/landscape.md).
 global: {spokednsRegistry: registry.example.org/spokedns}
 install: {webhook: false, corednsconfig: true, centralDNS: true}
 centralDNS:
@@ -9,5 +9,5 @@ centralDNS:
     service: {type: LoadBalancer, loadBalancerIP: 192.0.2.54}
   tls: {createCA: true}
 corednsconfig:
-  sources: [Kubeconfig, OpenMCP]
+  sources: [Kubeconfig]
   join: true

@@ -153,7 +153,7 @@ func (c *Center) MustSetup() {
 	}
 }
 
-// StartController starts corednsconfig with the sources of the center's example, after it has stopped a running one.
+// StartController starts corednsconfig with the sources of the center's examples, after it has stopped a running one.
 func (c *Center) StartController(flags ...string) {
 	if c.Controller != nil {
 		c.Controller.Stop()
