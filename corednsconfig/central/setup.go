@@ -53,12 +53,16 @@ func (o SetupOptions) run(ctx context.Context, w io.Writer) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
 	defer cancel()
-	for {
+	for attempt := 1; ; attempt++ {
 		changed, err := o.setup(ctx, c.Landscape, w)
 		for _, line := range changed {
 			fmt.Fprintln(w, line)
 		}
-		if isConcurrentChange(err) && sleep.For(ctx, sleep.Jitter(ctx, time.Second)) == nil {
+		// A new etcd gets both the chart's Job and the setup that watches it. etcd refuses a request if the other one has just replaced a
+		// user, or turned authentication on.
+		const maxAttempts = 5
+		_, isRefusal := errors.AsType[rpctypes.EtcdError](err)
+		if isRefusal && attempt < maxAttempts && sleep.For(ctx, sleep.Jitter(ctx, time.Second)) == nil {
 			continue
 		}
 		if err != nil && ctx.Err() != nil {
@@ -66,17 +70,6 @@ func (o SetupOptions) run(ctx context.Context, w io.Writer) error {
 		}
 		return err
 	}
-}
-
-// isConcurrentChange reports whether another setup has changed the users at the same time. A new etcd gets both the chart's Job and the
-// setup that watches it.
-func isConcurrentChange(err error) bool {
-	for ; err != nil; err = errors.Unwrap(err) {
-		if isError(err, rpctypes.ErrUserNotFound) || isError(err, rpctypes.ErrUserAlreadyExist) || isError(err, rpctypes.ErrAuthOldRevision) {
-			return true
-		}
-	}
-	return false
 }
 
 // Validate returns one error for each invalid option.
