@@ -54,3 +54,13 @@ func rivalsOf(ctx context.Context, cluster string, applicants []controller.Appli
 	}
 	return rivals
 }
+
+// lacksCredential reports whether a cluster is stalled, and is known to have no credential.
+func lacksCredential(ctx context.Context, cluster string, reconciler *controller.Controller, installer *install.Engine) bool {
+	stalled, isStalled := reconciler.Stalled(cluster)
+	if !isStalled {
+		return false
+	}
+	credential, err := installer.Credential(ctx, stalled.Cluster, stalled.Namespace)
+	return err == nil && credential == nil
+}

@@ -134,6 +134,9 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 		Rivals: func(ctx context.Context, cluster, subdomain string) []join.Rival {
 			return rivalsOf(ctx, cluster, reconciler.Applicants(subdomain), installer)
 		},
+		LacksCredential: func(ctx context.Context, cluster string) bool {
+			return lacksCredential(ctx, cluster, reconciler, installer)
+		},
 	})
 	if err != nil {
 		return err

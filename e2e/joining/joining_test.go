@@ -55,6 +55,7 @@ func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
 		{"a rebuilt etcd gets the users and names again", l.survivesRebuild},
 		{"a replaced cluster loses its credential", l.revokesReplacedCluster},
 		{"a deleted credential is replaced, and so are the pods", l.replacesDeletedCredential},
+		{"a deleted credential is revoked although the cluster gets no new one", l.revokesWhileRefused},
 		{"a renamed Secret keeps its names and its credential", l.survivesRename},
 		{"a lost or restored ConfigMap changes no credential", l.survivesLostConfigMap},
 		{"a deleted cluster loses its names and its credential", l.oneLeaves},
@@ -234,6 +235,23 @@ func (l landscape) replacesDeletedCredential() {
 		}
 		return nil
 	})
+}
+
+func (l landscape) revokesWhileRefused() {
+	m := l.members["c6"]
+	former := l.credentialOf(m)
+	l.addSecret("c6", m, map[string]string{v1alpha1.KubeconfigLabel: "true", v1alpha1.SubdomainLabel: "c7"})
+	l.awaitCondition("kubeconfig/dns/c6", "SubdomainRefused", "kubeconfig/dns/c7 has it")
+	l.Must(l.Publish(former, "c6"))
+
+	l.Must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
+	l.awaitEntry("c6", "skydns.joined.c6.revoked")
+	l.wantDenied(former, "c6")
+	l.AwaitAnswer("app.c6", "10.1.0.4")
+
+	l.addSecret("c6", m, kubeconfigLabel())
+	l.Must(l.Publish(l.credentialOf(m), "c6"))
+	l.wantDenied(former, "c6")
 }
 
 func (l landscape) survivesRename() {

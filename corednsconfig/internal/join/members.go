@@ -73,6 +73,16 @@ func (all members) withMember(subdomain, cluster, user string) (members, error) 
 	return next, nil
 }
 
+// withUser gives the member of a subdomain a user without a certificate.
+func (all members) withUser(subdomain, user string) members {
+	next := maps.Clone(all)
+	if m, exists := next[subdomain]; exists {
+		m.User, m.Expires = user, ""
+		next[subdomain] = m
+	}
+	return next
+}
+
 // withExpiry notes when the certificate of a user expires.
 func (all members) withExpiry(subdomain, user string, end time.Time) members {
 	next := maps.Clone(all)

@@ -37,6 +37,8 @@ type Options struct {
 	Call time.Duration
 	// Rivals returns the other clusters that ask for a subdomain.
 	Rivals func(ctx context.Context, cluster, subdomain string) []Rival
+	// LacksCredential reports whether a cluster whose release is stalled is known to have no credential.
+	LacksCredential func(ctx context.Context, cluster string) bool
 	// Changed is called when Join must be called again for all clusters: the CAs have changed, or somebody has edited the ConfigMap.
 	Changed func()
 	Metrics *Metrics

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -21,6 +22,9 @@ const (
 
 // Run synchronizes at each interval and after Leave, until ctx ends.
 func (r *Registry) Run(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { r.watchStalled(ctx) })
 	for {
 		if err := r.sync(ctx); err != nil && ctx.Err() == nil {
 			r.opts.Log.Warn("cannot update the users of joined clusters in the central etcd", "error", err)
