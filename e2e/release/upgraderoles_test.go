@@ -3,6 +3,7 @@ package release_test
 import (
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/spokedns/spokedns/e2e/release"
 )
@@ -26,7 +27,8 @@ metadata: {name: emissary, namespace: default}
 spec: {type: LoadBalancer, ports: [{port: 80}]}
 `
 
-// installWithOwnRoles adds the release in ownRoles. Its source is Emissary, for which the roles of 0.7.0 do not allow listing Services.
+// installWithOwnRoles adds the release in ownRoles. Its source is Emissary, for which the webhook can also read Services. The roles leave
+// out that optional permission.
 func (h *suite) installWithOwnRoles() {
 	h.Helper()
 	h.must(h.Apply(h.Context(), emissaryObjects))
@@ -45,7 +47,8 @@ func (h *suite) installWithOwnRoles() {
 	}}
 	rendered := h.helm(h.Args("template", scenario, "--show-only=charts/webhook/templates/rbac.yaml")...)
 	roles := regexp.MustCompile(`(?m)^([A-Z]\w+: |level=).*`).ReplaceAllString(rendered, "") // without helm's messages, such as "Pulled:"
-	h.must(h.Apply(h.Context(), roles))
+	const readServices = `- {apiGroups: [""], resources: [services], verbs: [get, list, watch]}`
+	h.must(h.Apply(h.Context(), strings.Replace(roles, readServices, "", 1)))
 
 	scenario.Set = append(scenario.Set, "webhook.rbac.create=false")
 	h.helm(h.Args("install", scenario)...)
