@@ -8,3 +8,8 @@ import "embed"
 //
 //go:embed all:webhook
 var Webhook embed.FS
+
+// AdmissionPolicy is the spec of the ValidatingAdmissionPolicy for corednsconfig's account, without the condition that selects it.
+//
+//go:embed corednsconfig/files/admission.yaml
+var AdmissionPolicy string

@@ -111,8 +111,8 @@ func TestRights(t *testing.T) {
 		}
 		kinds = append(kinds, strings.TrimSpace(o.Namespace+" "+o.Kind))
 	}
-	want := "dns ServiceAccount, ClusterRole, ClusterRoleBinding, kube-system Role, kube-system RoleBinding, " +
-		"openshift-dns Role, openshift-dns RoleBinding"
+	want := "dns ServiceAccount, ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding, ClusterRole, ClusterRoleBinding, " +
+		"kube-system Role, kube-system RoleBinding, openshift-dns Role, openshift-dns RoleBinding"
 	if got := strings.Join(kinds, ", "); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}

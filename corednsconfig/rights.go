@@ -24,7 +24,7 @@ const (
 // need specifies what the permissions are for, with the settings of a DNSForwarding.
 type need struct {
 	Mode     string `default:"Apply" enum:"Plan,Apply" env:"-" help:"Mode of the DNSForwardings that the permissions are for: Plan reads, Apply writes."`
-	LoadGate string `default:"Auto" enum:"Auto,Require,Off" env:"-" help:"The DNSForwardings' rollout.loadGate. Off omits the permission to create pods, which would allow using any ServiceAccount in the namespace."`
+	LoadGate string `default:"Auto" enum:"Auto,Require,Off" env:"-" help:"The DNSForwardings' rollout.loadGate. Off omits the permission to create pods."`
 }
 
 // withoutTrials reports whether changes are written without a test in a trial pod.
@@ -90,6 +90,8 @@ type rightsCommand struct {
 	ChartValues   bool     `help:"Print only the permissions to install external-dns, as values of the chart corednsconfig."`
 	Cluster       string   `placeholder:"NAME" default:"cluster" help:"Replaces <cluster.name> and <cluster.namespace> in the DNSForwarding's chart values."`
 
+	AdmissionPolicy bool `default:"true" negatable:"" env:"-" help:"Also print a ValidatingAdmissionPolicy that keeps the account from gaining further permissions through the pods that it creates. It needs Kubernetes 1.30."`
+
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
 }
 
@@ -121,6 +123,14 @@ func (r rightsCommand) Run(ctx context.Context, s process.Streams) error {
 				ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: rollout.SecretName},
 			})
 		}
+	}
+	createsPods := r.Mode != string(v1alpha1.Plan) && (!r.withoutTrials() || len(installRights) > 0)
+	if r.AdmissionPolicy && createsPods {
+		policy, err := admissionPolicy(account)
+		if err != nil {
+			return err
+		}
+		objects = append(objects, policy...) // before the roles, so that it applies first
 	}
 	all := slices.Concat(rights(r.need, r.DNSNamespaces...), installRights)
 	for _, right := range rbac.Merge(all...) {

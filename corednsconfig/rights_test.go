@@ -97,3 +97,13 @@ func TestWithoutTrialPods(t *testing.T) {
 		t.Errorf("Secrets %q, want the one that the controller may not create", secrets)
 	}
 }
+
+func TestTheAdmissionPolicyComesWithThePermissionToCreatePods(t *testing.T) {
+	for flag, want := range map[string]bool{
+		"--mode=Apply": true, "--mode=Plan": false, "--load-gate=Off": false, "--no-admission-policy": false,
+	} {
+		if out, err := runProgram(t, "rights", flag); err != nil || strings.Contains(out, "ValidatingAdmissionPolicyBinding") != want {
+			t.Errorf("%s: want the policy: %t (error: %v)", flag, want, err)
+		}
+	}
+}

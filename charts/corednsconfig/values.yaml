@@ -57,9 +57,11 @@ local:
   dnsNamespaces: [kube-system]
   # The mode of your DNSForwardings, which determines the permissions in this cluster: Plan only reads, and Apply also writes.
   mode: Apply
-  # The rollout.loadGate of your DNSForwardings. Off removes the risky permission to create the pods that test a new configuration
-  # (docs/landscape/permissions.md).
+  # The rollout.loadGate of your DNSForwardings. Off removes the permission to create the pods that test a new configuration.
   loadGate: Auto
+  # Create a ValidatingAdmissionPolicy that keeps corednsconfig from gaining further permissions through the pods that it creates
+  # (docs/landscape/permissions.md).
+  admissionPolicy: true
   # Permissions to install external-dns in this cluster, as printed by "corednsconfig rights --forwarding=FILE --chart-values".
   # Their namespaces must exist.
   installRights: []

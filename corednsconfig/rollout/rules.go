@@ -26,8 +26,8 @@ func WriteRules() []rbacv1.PolicyRule {
 	}
 }
 
-// TrialRules returns the permissions to create trial pods and the Secret. They cannot be limited by name. They allow the
-// use of every ServiceAccount in the namespace, because a pod can run as any of them, and a Secret can get its token.
+// TrialRules returns the permissions to create trial pods and the Secret. They cannot be limited by name. Without an
+// admission policy, they allow the use of every ServiceAccount in the namespace: a pod can run as any, and a Secret can get its token.
 func TrialRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
 		coreRule("create", "secrets"), coreRule("delete", "secrets", SecretName),

@@ -252,11 +252,14 @@ func (s server) refusesUnknownFields(t *testing.T) {
 	}
 }
 
-// applyRBAC applies a release's service accounts and RBAC objects.
+// applyRBAC applies a release's service accounts, RBAC objects and admission policies.
 func (s server) applyRBAC(r release) {
 	s.Helper()
 	for _, u := range r.objects {
-		if !slices.Contains([]string{"ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}, u.GetKind()) {
+		if !slices.Contains([]string{
+			"ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding",
+			"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
+		}, u.GetKind()) {
 			continue
 		}
 		if u.GetNamespace() != "" {
