@@ -113,7 +113,10 @@ func TestTheServiceOfANameServerFitsThePlatform(t *testing.T) {
 		{"nameserver", plainVersion, "{scope: internal}", plainService},
 		{"nameserver", plainVersion, "{platform: aks}", plainService},
 		// With --reuse-values, an upgrade lacks the values that the former version did not have.
-		{"webhook", plainVersion, "{scope: null, platform: null, protocols: null, labels: null, externalIPs: null, nodePort: null}", plainService},
+		{
+			"webhook", plainVersion, "{scope: null, platform: null, protocols: null, labels: null, externalIPs: null, nodePort: null}",
+			plainService,
+		},
 	} {
 		r := render(t, chartDir(t, c.chart), serverValues(t, c.chart, c.service), "--kube-version", c.version)
 		if got := exposure(get[corev1.Service](r, "Service", serverServices()[c.chart])); got != c.want {

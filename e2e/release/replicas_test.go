@@ -68,7 +68,8 @@ func (h *suite) blockedPages() {
 	leader := "timeout 10 kubectl get --raw /api/v1/namespaces/dns/pods/" + h.awaitLeadingWebhook() + ":8080/proxy"
 	t.run(leader + "/metrics")
 	t.runExpectingFailure(leader + "/names") // the pod's address only has the pages at the path in the Lease
-	address := t.kubectlInNamespace("get", "lease", "dns-webhook", `--output=jsonpath={.metadata.annotations.dns\.spokedns\.io/leader-address}`)
+	const onlyAddress = `--output=jsonpath={.metadata.annotations.dns\.spokedns\.io/leader-address}`
+	address := t.kubectlInNamespace("get", "lease", "dns-webhook", onlyAddress)
 	_, path, _ := strings.Cut(strings.TrimSpace(address), "/")
 	throughProxy := leader + "/" + path + "/names"
 	t.run(throughProxy)
