@@ -124,6 +124,12 @@ func TestClustersResolveEachOther(t *testing.T) {
 		out, _ := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "--output=yaml")
 		t.Fatalf("%v\n%s\n%s", err, out, l.Controller.LogTail(30))
 	}
+	// A trial pod that the admission policy refuses would not stop the rollout.
+	reasons, err := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "landscape",
+		`--output=jsonpath={.status.clusters[*].conditions[?(@.type=="Validated")].reason}`)
+	if err != nil || reasons != "LoadGate LoadGate" {
+		t.Errorf("want a trial in both clusters, got the reasons %q (error: %v)", reasons, err)
+	}
 	awaitExternalDNS(t, l)
 	t.Logf("both clusters, one after the other, within %s", time.Since(began).Round(time.Second))
 	for _, name := range landscape.Names() {
@@ -147,7 +153,7 @@ func TestClustersResolveEachOther(t *testing.T) {
 	awaitNoAddress(t, l, landscape.West, bank)
 	awaitNoAddress(t, l, landscape.West, "late."+landscape.Zone(landscape.East))
 	awaitAddresses(t, l, landscape.East, shop, "10.20.0.10")
-	err := stack.Eventually(ctx, waitTimeout, func(context.Context) error {
+	err = stack.Eventually(ctx, waitTimeout, func(context.Context) error {
 		// The namespace remains, because it was created with the controller's RBAC rules and contains them.
 		if got := installedObjects(t, l, landscape.East); !slices.Equal(got, []string{"namespace/external-dns"}) {
 			return fmt.Errorf("left in %s: %q", landscape.East, got)
