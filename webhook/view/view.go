@@ -185,6 +185,9 @@ func New(c Config) (*Provider, error) {
 		Requested:       func() iter.Seq[string] { return p.config.Policy.RequestedHosts(p.facts.objects()) },
 		AwaitsRequested: c.SynchronizesOnce,
 		Foreign:         func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
+		Unrequested: func(v *zones.View, k backend.Key, since time.Time) bool {
+			return p.deletions.IsUnrequested(deletion.KeyOf(v, k), since)
+		},
 	})
 	p.connect(newLasting())
 	return p, nil

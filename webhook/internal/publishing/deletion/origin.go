@@ -111,6 +111,7 @@ func (t *Tracker) isInLastAdjust(state *recordState) bool { return state.adjust 
 // noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
 func (r *review) noteRequested(requested []Key, began time.Time) {
 	r.adjusts++ // the number of this Adjust
+	r.lastBegan = began
 	for _, key := range requested {
 		state := r.states.add(key.group())
 		if !r.isInLastAdjust(state) { // its types are still those of an earlier Adjust
@@ -172,6 +173,13 @@ func (t *Tracker) IsRequested(k Key) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.requests(k.group())
+}
+
+// IsUnrequested reports whether the last Adjust began no earlier than since, and external-dns did not request an RRset in it.
+func (t *Tracker) IsUnrequested(k Key, since time.Time) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return !t.lastBegan.IsZero() && !t.lastBegan.Before(since) && !t.requestsRRset(k)
 }
 
 // SetFindingBesideOtherCluster is SetFinding if another cluster may use the owner ID of a candidate, for this reason. That does not matter

@@ -19,7 +19,7 @@ import (
 func (w *Writer) runInOrder(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot, out *Outcome) {
 	first, last := takeSeparateOwnership(jobs, snapshot.Zoning)
 	if len(first)+len(last) == 0 {
-		w.run(ctx, jobs, snapshot, out)
+		w.runWithCopies(ctx, jobs, snapshot, out)
 		return
 	}
 
@@ -33,7 +33,7 @@ func (w *Writer) runInOrder(ctx context.Context, jobs []*Job, snapshot *zones.Sn
 		j.Entries = failAndRemoveUnits(j.Entries, failed, out)
 		records = append(records, j.Entries...)
 	}
-	w.run(ctx, jobs, snapshot, out)
+	w.runWithCopies(ctx, jobs, snapshot, out)
 	maps.Copy(failed, failedUnits(records, out))
 
 	// Step 3: delete the ownership records of deleted records, and undo step 1 where step 2 has failed.

@@ -37,6 +37,10 @@ type Content struct {
 	misnamed   misnamed                        // ownership records with a former prefix
 
 	listed, selected []backend.RRset // before and after the domain filter of the view
+
+	stored       []backend.RRset      // the beginning of RRsets, without the copies from parent zones
+	onlyInParent map[backend.Key]bool // the keys of the other RRsets
+	copies       copies               // of records of the zones below; nil if they were not searched
 }
 
 // isSharing reports whether the zone has names that several clusters publish, or their heartbeats.
@@ -52,6 +56,9 @@ type Config struct {
 	Seen     func(*Snapshot) // is called with each new snapshot
 	// Foreign reports whether another program has created a record, which then never gets LostLabels; nil: this is unknown.
 	Foreign func(*View, backend.Key) bool
+	// Unrequested reports whether external-dns has not requested a record in its last Adjust, which began no earlier than since. It may be
+	// nil.
+	Unrequested func(v *View, k backend.Key, since time.Time) bool
 	// Requested returns the host names that objects request; nil: they are unknown.
 	Requested func() iter.Seq[string]
 	// AwaitsRequested lets a listing wait for the zones with such names, even if a backend has many zones.
@@ -242,6 +249,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	}
 
 	next.skip(z.Views.All, whySkipped)
+	z.listUnrequestedCopies(next, last)
 	z.assemble(next, last)
 	z.rememberUnread(next, last)
 	if active := z.zoning.Load(); renew && active != next.Zoning {
@@ -269,8 +277,12 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, maySkip bool) (
 		content := &s.Contents[i]
 		if previous := last.At(content.ViewZone, i); previous != nil && previous.hasParent == content.hasParent {
 			// These results are reused if the backend returns the same listing again.
-			content.Shared, content.RRsets = previous.Shared, previous.RRsets
+			content.Shared, content.stored = previous.Shared, previous.stored
 			content.listed, content.selected = previous.listed, previous.selected
+			content.RRsets = content.stored
+			if slices.Equal(previous.below, content.below) {
+				content.copies = previous.copies
+			}
 		}
 		attempts[i] = z.tryList(ctx, round, content, s.Zoning.Of[content.ViewZone], before.Of[content.ViewZone], maySkip)
 		if err := attempts[i].err; err != nil {

@@ -10,28 +10,32 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// setRecords derives the records that external-dns receives from a listing, in three steps. content has the results for the previous
+// setRecords derives the records that external-dns receives from a listing, in four steps. content has the results for the previous
 // listing, and a step keeps its result if its input is the same slice as then.
 func (z *Lister) setRecords(content *Content, listed []backend.RRset) {
 	// Apply the domain filter of the view.
 	if !sameSlice(content.listed, listed) {
 		content.selected = Selected(listed, content.View.Names, z.Registry)
-		content.listed = listed
+		content.listed, content.copies = listed, nil
 	}
 
 	// Remove what other clusters contribute to shared names.
 	before := content.Shared
 	content.Shared = share.ReadZone(content.Zone, content.selected, z.Registry, before, content.below...)
 	withoutOtherClusters := content.Shared.Own
-	if before != nil && sameSlice(before.Own, withoutOtherClusters) {
-		return
+	if before == nil || !sameSlice(before.Own, withoutOtherClusters) {
+		// Decrypt the ownership records, and add those for the apex that only a parent zone could store.
+		content.RRsets = decrypted(withoutOtherClusters, content.RRsets, z.Registry)
+		if !content.hasParent && z.Registry.UsesTXTRecords() {
+			implied := impliedOwnership(z.Registry, content.Zone, content.RRsets)
+			content.RRsets = append(slices.Clip(content.RRsets), implied...)
+		}
+		content.stored, content.copies = content.RRsets, nil
 	}
 
-	// Decrypt the ownership records, and add those for the apex that only a parent zone could store.
-	content.RRsets = decrypted(withoutOtherClusters, content.RRsets, z.Registry)
-	if !content.hasParent && z.Registry.UsesTXTRecords() {
-		implied := impliedOwnership(z.Registry, content.Zone, content.RRsets)
-		content.RRsets = append(slices.Clip(content.RRsets), implied...)
+	// Find our records for names of child zones.
+	if content.copies == nil && len(content.below) > 0 {
+		content.copies = content.findCopies(z.Registry)
 	}
 }
 

@@ -43,7 +43,7 @@ func (s *Snapshot) completeFrom(last *Snapshot) *Snapshot {
 	for i := range s.Contents {
 		if content := &s.Contents[i]; content.Failed {
 			if before := last.At(content.ViewZone, i); before != nil {
-				content.Shared, content.RRsets = before.Shared, before.RRsets
+				content.Shared, content.RRsets, content.stored = before.Shared, before.stored, before.stored
 			}
 		}
 	}
