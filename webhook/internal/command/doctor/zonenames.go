@@ -53,26 +53,37 @@ func (d *doctor) whyNoZone(v config.View) string {
 	if v.ZonesFrom == nil || d.cluster == nil {
 		return "no zone of the view was found"
 	}
-	unused := d.unusedZoneObjects()
-	text := fmt.Sprintf("zonesFrom (%s) selects no usable DNSZone%s", v.ZonesFrom, suggestValue(v.ZonesFrom, unused))
+	return whyNoZoneObject(v.ZonesFrom, d.file.Views, d.cluster.ZoneObjects())
+}
+
+// whyNoZoneObject describes the DNSZones that a view without zones selects in vain, and those that it could select.
+func whyNoZoneObject(from *zonesource.From, views []config.View, objects []zonesource.Object) string {
+	unused := unselected(views, objects)
+	text := fmt.Sprintf("zonesFrom (%s) selects no usable DNSZone%s", from, suggestValue(from, unused))
+	unaccepted := slices.DeleteFunc(slices.Clone(objects), func(o zonesource.Object) bool {
+		return !o.Unaccepted || !from.Selects(o.Namespace, o.Labels)
+	})
+	for _, o := range unaccepted[:min(len(unaccepted), maxUnusedNamed)] {
+		text += fmt.Sprintf("; no server accepts DNSZone %s/%s: %s", o.Namespace, o.Name, o.Message)
+	}
 	for _, o := range unused[:min(len(unused), maxUnusedNamed)] {
 		text += fmt.Sprintf("; no view selects DNSZone %s/%s, so check its labels", o.Namespace, o.Name)
 	}
 	return text
 }
 
-// maxUnusedNamed is the number of DNSZones that whyNoZone names.
+// maxUnusedNamed is the number of DNSZones that whyNoZoneObject names for each reason.
 const maxUnusedNamed = 3
 
-// unusedZoneObjects returns the DNSZones that no view selects. Only these are suggested to a view without zones.
+// unusedZoneObjects returns the DNSZones that no view selects.
 func (d *doctor) unusedZoneObjects() []zonesource.Object {
-	byView, _ := d.cluster.FoundZones() // checkCluster reports the error
-	var used []zonesource.Zone
-	for _, zones := range byView {
-		used = append(used, zones...)
-	}
-	return slices.DeleteFunc(slices.Clone(d.cluster.ZoneObjects()), func(o zonesource.Object) bool {
-		return slices.ContainsFunc(used, func(z zonesource.Zone) bool { return z.Object == o.Namespace+"/"+o.Name })
+	return unselected(d.file.Views, d.cluster.ZoneObjects())
+}
+
+// unselected returns the objects that the zonesFrom of no view selects. Other labels would not help one that a view selects and ignores.
+func unselected(views []config.View, objects []zonesource.Object) []zonesource.Object {
+	return slices.DeleteFunc(slices.Clone(objects), func(o zonesource.Object) bool {
+		return slices.ContainsFunc(views, func(v config.View) bool { return v.ZonesFrom != nil && v.ZonesFrom.Selects(o.Namespace, o.Labels) })
 	})
 }
 
