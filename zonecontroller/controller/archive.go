@@ -20,7 +20,7 @@ import (
 func (l *leavingServer) origin() archive.Origin {
 	return archive.Origin{
 		ZoneName: l.zone.Spec.ZoneName, Namespace: l.zone.Namespace, DNSZone: l.zone.Name, Ledger: l.owners.saved().Ledger,
-		Server: serverIdentityOf(l.object), DNSServer: l.name.String(), ReturnedTo: l.returnedTo,
+		Server: serverIdentityOf(l.object), DNSServer: l.name.String(), Selector: l.location.Selector, ReturnedTo: l.returnedTo,
 	}
 }
 

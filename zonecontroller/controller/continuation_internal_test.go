@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -260,4 +261,40 @@ func TestStoredFormatOfARetainedZone(t *testing.T) {
 		time.Sleep(editSettled)
 		w.wantContent("www A=192.0.2.3", a)
 	})
+}
+
+// The internal server is deleted after its zone, and another machine gets the name of its DNSServer.
+func TestAReusedServerNameLeadsToNoOtherAudience(t *testing.T) {
+	for _, policy := range []v1alpha1.DeletionPolicy{v1alpha1.Delete, v1alpha1.Retain} {
+		for audience, getsRecords := range map[string]bool{"internal": true, "public": false} {
+			t.Run(fmt.Sprint(policy, " ", audience), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w := newFixture(t)
+					serve := func(audience, address string, zone *v1alpha1.DNSZone) *fakeServer {
+						labels := map[string]string{"audience": audience}
+						server := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Labels, s.Spec.Address = labels, address })
+						zone.Spec.ServerSelector, zone.Spec.DeletionPolicy = metav1.LabelSelector{MatchLabels: labels}, policy
+						w.create(zone)
+						return server
+					}
+					former := serve("internal", "192.0.2.1:53", zoneOn("zone"))
+					w.create(recordObject("vpn", "zone", "A", "192.0.2.2"))
+					w.start()
+					time.Sleep(editSettled)
+					former.write(example, "pc."+example, "A", "192.0.2.7")
+					w.deleteZone("zone")
+					w.forceDelete(serverNamed("a"), recordObject("vpn", "zone", "A"))
+
+					next := serve(audience, "192.0.2.9:53", restored(zoneOn("zone")))
+					w.restart()
+					time.Sleep(editSettled)
+					want := ""
+					if getsRecords {
+						want = map[v1alpha1.DeletionPolicy]string{v1alpha1.Delete: "pc A=192.0.2.7", v1alpha1.Retain: "vpn A=192.0.2.2"}[policy]
+					}
+					w.wantContent(want, next)
+				})
+			})
+		}
+	}
 }

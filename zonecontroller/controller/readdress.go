@@ -1,10 +1,14 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
@@ -136,12 +140,22 @@ func (f *foreignRecords) noteLocations(primaries []*primary, secondaries []*zone
 		if p.hasNewAddress() && p.hasChangedMachine() {
 			f.Events.zone(f.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
 		}
-		p.location = locationOf(p.object)
+		p.noteLocation(f.zone)
 		p.formerErr = nil
 	}
 	for _, s := range secondaries {
 		if s.serves() {
-			s.location = locationOf(s.object)
+			s.noteLocation(f.zone)
 		}
+	}
+}
+
+// noteLocation stores where the server has a zone, and the selector that has last selected the server.
+func (s *zoneServer) noteLocation(z *v1alpha1.DNSZone) {
+	former := s.location.Selector
+	s.location = locationOf(s.object)
+	s.location.Selector = former
+	if selector, err := metav1.LabelSelectorAsSelector(&z.Spec.ServerSelector); err == nil && selector.Matches(labels.Set(s.object.Labels)) {
+		s.location.Selector = cmp.Or(selector.String(), former)
 	}
 }

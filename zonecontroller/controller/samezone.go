@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -25,13 +26,20 @@ func locate(saved checkpoint.Server, all []v1alpha1.DNSServer) aliases {
 		return hasKey && s.Spec.Role == saved.Role && canonicalAddress(s.Spec.Address, "53") == canonicalAddress(saved.Address, "53")
 	}
 	hasBoth := func(s v1alpha1.DNSServer) bool { return hasName(s) && hasLocation(s) }
-	// The name comes last, because another server can get it. It still leads to a server that has got a new address.
-	for _, matches := range []func(v1alpha1.DNSServer) bool{hasBoth, hasLocation, hasName} {
+	succeeds := func(s v1alpha1.DNSServer) bool { return hasName(s) && hasSameAudience(saved, &s) }
+	// The name comes last, because another server can get it. It still leads to a server that has got a new address, or replaces a lost one.
+	for _, matches := range []func(v1alpha1.DNSServer) bool{hasBoth, hasLocation, succeeds} {
 		if i := slices.IndexFunc(all, matches); i >= 0 {
 			return aliasesOf(&all[i], all)
 		}
 	}
 	return nil
+}
+
+// hasSameAudience reports whether the zone of a saved server would have selected a DNSServer. Without a saved selector, that is assumed.
+func hasSameAudience(saved checkpoint.Server, s *v1alpha1.DNSServer) bool {
+	selector, err := labels.Parse(saved.Selector)
+	return err == nil && selector.Matches(labels.Set(s.Labels))
 }
 
 // isOtherView reports whether a DNSServer describes another view at the address of a saved server. Its zones are for another audience.
@@ -93,7 +101,7 @@ func ownsArchived(z *v1alpha1.DNSZone, ledger types.UID, selected selection, fro
 	if from.ZoneName != z.Spec.ZoneName || from.Namespace != z.Namespace {
 		return false
 	}
-	server := checkpoint.Server{Name: from.DNSServer, Location: checkpoint.Location{Identity: from.Server}}
+	server := checkpoint.Server{Name: from.DNSServer, Location: checkpoint.Location{Identity: from.Server, Selector: from.Selector}}
 	if nameIsOnlyEvidence := from.Ledger == "" && locate(server, selected.all) == nil; nameIsOnlyEvidence {
 		selectsOtherView := slices.ContainsFunc(selected.servers, func(s *v1alpha1.DNSServer) bool { return isOtherView(server, s) })
 		return from.DNSZone == z.Name && !selectsOtherView

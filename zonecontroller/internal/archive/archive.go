@@ -30,6 +30,7 @@ type Origin struct {
 
 	// Copies of earlier releases lack these fields.
 	DNSServer  string    `json:"dnsServer,omitempty"` // <namespace>/<name>
+	Selector   string    `json:"selector,omitempty"`  // the serverSelector that had selected the DNSServer
 	Ledger     types.UID `json:"ledger,omitempty"`
 	ReturnedTo types.UID `json:"returnedTo,omitempty"` // the DNSZone of a parent zone that has also got the records
 }

@@ -74,6 +74,7 @@ type Location struct {
 	Address  string    `json:"address,omitempty"`
 	Identity string    `json:"identity,omitempty"` // the address and the control channel, which distinguishes the views of a server
 	TSIG     string    `json:"tsig,omitempty"`     // name of the Secret
+	Selector string    `json:"selector,omitempty"` // the serverSelector that has selected it, which describes the zone's audience
 	LeftAt   time.Time `json:"leftAt,omitzero"`    // since when the DNSServer is another machine
 }
 
