@@ -3,8 +3,10 @@ package zonesource
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/internal/dnsname"
+	"github.com/spokedns/spokedns/internal/dnsname/suffix"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -43,14 +45,21 @@ func (f *From) inEffect(objects []Object) map[*Object]bool {
 	return inEffect
 }
 
-// parentOf returns the closest object above a zone that is not younger than the zone's object, or nil.
+// parentOf returns the closest object above a zone that restricts its children, and is not younger than the zone's object, or nil.
 func parentOf(o *Object, zone string, byZone map[string]*Object) *Object {
 	for above := dnsname.Parent(zone); above != ""; above = dnsname.Parent(above) {
-		if parent := byZone[above]; parent != nil && !parent.Created.After(o.Created) {
+		if parent := byZone[above]; parent != nil && !parent.Created.After(o.Created) && restrictsChildren(parent, above) {
 			return parent
 		}
 	}
 	return nil
+}
+
+// restrictsChildren reports whether the zones below an object's zone need its permission. Any team could create a public suffix
+// first, so that only restricts them if it is in the namespace of one of its servers.
+func restrictsChildren(o *Object, zone string) bool {
+	isInOwnNamespace := func(server string) bool { return strings.HasPrefix(server, o.Namespace+"/") }
+	return !suffix.IsPublic(zone) || slices.ContainsFunc(o.Servers, isInOwnNamespace)
 }
 
 // mayBeChild reports whether an object may take names from its parent. With the parent's permission, it does so before it has a status, so

@@ -81,3 +81,13 @@ func TestUnacceptedObjectsHaveNoEffect(t *testing.T) {
 		}
 	})
 }
+
+func TestAPublicSuffixOnlyRestrictsChildrenOnItsOwnServers(t *testing.T) {
+	for namespace, want := range map[string]string{"blog": "com ready, example.com ready", "dns": "com ready"} {
+		objects := []zonesource.Object{placed(namespace, "com", 2, "dns/a"), placed("shop", "example.com", 1, "dns/b")}
+		found := zonesource.Assign([]zonesource.View{{Name: "public", From: &zonesource.From{}}}, objects)
+		if got := summarize(found)["public"]; got != want {
+			t.Errorf("com in %s: %s, want %s", namespace, got, want)
+		}
+	}
+}

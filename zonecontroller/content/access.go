@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/dnsname/suffix"
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -71,7 +72,7 @@ func checkAccess(s *v1alpha1.DNSServer, z Claim, above []Claim) *Fault {
 			"%q is not allowed for DNSZones of the namespace %q by spec.zoneNames of DNSServer %s: %s",
 			z.Spec.ZoneName, z.Namespace, idOf(s), want)
 	}
-	parent := parentOf(z, above)
+	parent := parentOf(s, z, above)
 	if parent.DNSZone == nil || Allows(parent.Namespace, parent.Spec.ChildNamespaces, z.Namespace) {
 		return nil
 	}
@@ -92,10 +93,14 @@ func shareServer(namespace string, a, b Claim) bool {
 	})
 }
 
-// parentOf returns the closest earlier zone above a zone.
-func parentOf(z Claim, above []Claim) (parent Claim) {
+// parentOf returns the closest earlier zone above a zone. Without zoneNames, a public suffix only counts in the server's namespace, because
+// any team could otherwise block all new domains with a DNSZone for org.
+func parentOf(s *v1alpha1.DNSServer, z Claim, above []Claim) (parent Claim) {
 	for _, o := range above {
 		if !isBelow(z.Spec.ZoneName, o.Spec.ZoneName) || compareClaims(o, z) >= 0 {
+			continue
+		}
+		if len(s.Spec.ZoneNames) == 0 && o.Namespace != s.Namespace && suffix.IsPublic(o.Spec.ZoneName) {
 			continue
 		}
 		if parent.DNSZone == nil || closestFirst(o, parent) < 0 {

@@ -64,6 +64,34 @@ func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 			others: []content.Claim{claim("dns", "example.org", 1)},
 			want:   `NameNotAllowed DNSZone dns/example.org, which was there first or is older: add the namespace "a" to its spec.childNamespaces`,
 		},
+		"below a team's top-level domain": {
+			server: server(),
+			zone:   claim("a", "example.com", 2),
+			others: []content.Claim{existing(claim("b", "com", 1))},
+		},
+		"below a team's public suffix": {
+			server: server(),
+			zone:   claim("a", "example.co.uk", 2),
+			others: []content.Claim{claim("b", "uk", 1), claim("b", "co.uk", 1)},
+		},
+		"below a top-level domain of the server's namespace": {
+			server: server(),
+			zone:   claim("a", "www.dev", 2),
+			others: []content.Claim{claim("dns", "dev", 1)},
+			want:   `NameNotAllowed DNSZone dns/dev`,
+		},
+		"below a private top-level domain": {
+			server: server(),
+			zone:   claim("a", "www.lan", 2),
+			others: []content.Claim{claim("b", "lan", 1)},
+			want:   `NameNotAllowed DNSZone b/lan`,
+		},
+		"below home.arpa": {
+			server: server(),
+			zone:   claim("a", "www.home.arpa", 2),
+			others: []content.Claim{claim("b", "home.arpa", 1)},
+			want:   `NameNotAllowed DNSZone b/home.arpa`,
+		},
 		"a served child without rules": {
 			server: server(),
 			zone:   existing(claim("a", "www.example.org", 2)),
