@@ -16,7 +16,7 @@ import (
 // From selects the DNSZones of a view.
 type From struct {
 	Selector   Selector `yaml:"selector" help:"labels of the DNSZones; default: all DNSZones"`
-	Namespaces []string `yaml:"namespaces" help:"namespaces to read them from; default: all. Users who can create DNSZones there decide what is published"`
+	Namespaces []string `yaml:"namespaces" help:"namespaces to read them from; default: all"`
 }
 
 // Selector is a Kubernetes label selector. An object must meet all its conditions.
