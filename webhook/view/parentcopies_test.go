@@ -66,7 +66,9 @@ func newSplitZone(t *testing.T, prefix string, objects ...object) *splitZone {
 func (s *splitZone) restart() {
 	config := one()
 	config.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}}
-	config.change = func(c *view.Config) { c.Found, c.DeleteAfter, c.KeepAddresses = s.dynamic.Found, deleteAfter, keepAddresses }
+	config.change = func(c *view.Config) {
+		c.Found, c.DeleteAfter, c.KeepAddresses = s.dynamic.Found, deleteAfter, keepAddresses
+	}
 	s.webhook = view.Switch{}
 	s.configure(s.t, config)
 }

@@ -27,6 +27,11 @@ type Object struct {
 	Servers         []string // the DNSServers in its status, which may have the zone
 }
 
+// hasStatus reports whether zonecontroller has examined the object.
+func (o *Object) hasStatus() bool {
+	return o.Ready || o.Unaccepted || o.Message != "" || len(o.Servers) > 0
+}
+
 // View is a view that zones are assigned to.
 type View struct {
 	Name    string
@@ -52,6 +57,9 @@ type Zone struct {
 	Object string // namespace/name of the DNSZone; if several DNSZones have this zone, the best state wins, then the oldest object
 	State  State
 	Why    string // the reason for Unready or Refused
+	// AwaitsStatusSince is when the DNSZone was created, if it has no status and is below a zone in the view's configuration. No object can
+	// permit such a child, so the view ignores it if neither zonecontroller nor the server confirms it.
+	AwaitsStatusSince time.Time
 }
 
 // Assign returns the sorted zones that the objects add to each view, by the name of the view. The order of the objects does not matter.
@@ -113,7 +121,14 @@ func (a *assignment) add(view int, o *Object) {
 	if slices.Contains(a.views[view].Zones, name) {
 		return // the zone is in the view's configuration already
 	}
+	isBelow := func(configured string) bool { return backend.InZone(name, configured) }
+	if !o.hasStatus() && slices.ContainsFunc(a.views[view].Zones, isBelow) {
+		z.AwaitsStatusSince = o.Created
+	}
 	if existing := a.found[view][name]; existing != nil {
+		if o.hasStatus() {
+			existing.AwaitsStatusSince = time.Time{}
+		}
 		if existing.State != Refused && rank(z.State) < rank(existing.State) {
 			*existing = z
 		}

@@ -73,13 +73,14 @@ type Lister struct {
 
 	created     time.Time
 	identity    *Identity
-	listing     chan struct{}            // a semaphore: one goroutine lists at a time; guards activated and unread
-	activated   bool                     // a zoning has been activated
-	zoning      atomic.Pointer[Zoning]   // as of the last synchronization
-	last        atomic.Pointer[Snapshot] // nil before the first listing
-	unread      map[ViewZone]*Content    // the last listings of zones that cannot be read now
-	writes      atomic.Uint64            // the number of started and finished writes: earlier listings are outdated
-	running     atomic.Int32             // writes that are not done
+	listing     chan struct{}                 // a semaphore: one goroutine lists at a time; guards activated and unread
+	activated   bool                          // a zoning has been activated
+	zoning      atomic.Pointer[Zoning]        // as of the last synchronization
+	last        atomic.Pointer[Snapshot]      // nil before the first listing
+	unread      map[ViewZone]*Content         // the last listings of zones that cannot be read now
+	unserved    atomic.Pointer[unservedZones] // as of the last synchronization
+	writes      atomic.Uint64                 // the number of started and finished writes: earlier listings are outdated
+	running     atomic.Int32                  // writes that are not done
 	outages     outages
 	probes      probes
 	degraded    degradedServers
@@ -227,7 +228,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	isFirst := !z.activated
 	renew = renew || isFirst
 	if renew {
-		found, err := z.FindZoning()
+		found, err := z.findZoning(func(found map[string][]zonesource.Zone) { z.findUnserved(ctx, found) })
 		if err != nil {
 			return last, err
 		}

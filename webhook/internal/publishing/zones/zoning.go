@@ -295,6 +295,11 @@ func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 
 // FindZoning returns the current zones: those of the configuration, and those that Found returns.
 func (z *Lister) FindZoning() (*Zoning, error) {
+	return z.findZoning(func(map[string][]zonesource.Zone) {})
+}
+
+// findZoning is FindZoning. It calls examine with the found zones, before it leaves out the unserved ones.
+func (z *Lister) findZoning(examine func(map[string][]zonesource.Zone)) (*Zoning, error) {
 	base := z.zoning.Load()
 	if z.Found == nil {
 		if hasWaitingZones := len(base.Places) < len(base.Of); hasWaitingZones {
@@ -306,7 +311,8 @@ func (z *Lister) FindZoning() (*Zoning, error) {
 	if err != nil {
 		return nil, fmt.Errorf("view: list of zones: %w", err)
 	}
-	return base.withFound(z.Views.All, found), nil
+	examine(found)
+	return base.withFound(z.Views.All, z.withoutUnserved(found)), nil
 }
 
 // activate makes next the zoning that all requests use, and logs the differences. Its caller must hold the semaphore z.listing.
