@@ -236,3 +236,16 @@ func TestNoChangeIsRepeatedWithoutZoneCuts(t *testing.T) {
 		}
 	})
 }
+
+func TestTheDeletionLimitAppliesToCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSplitZone(t, "", ingressesIn("sub", 30)...)
+		before := s.has(parentZone)
+		s.addChild()
+		s.run()
+		s.want(before, "0 owned")
+		if !strings.HasSuffix(before, "; 30 owned") || !strings.Contains(s.rig.log.String(), "refused to delete many records") {
+			t.Errorf("the parent has %s, and the log is\n%s", before, s.rig.log)
+		}
+	})
+}

@@ -27,8 +27,8 @@ func TestOnlyUnselectedZonesNeedOtherLabels(t *testing.T) {
 		{Namespace: "blog", Name: "rejected", Labels: public, Unaccepted: true, Message: "it selects no server"},
 		{Namespace: "dns", Name: "unlabelled"},
 	})
-	want := "zonesFrom (DNSZones with view=public) selects no usable DNSZone; no server accepts DNSZone blog/rejected: it selects no server; " +
-		"no view selects DNSZone dns/unlabelled, so check its labels"
+	want := "zonesFrom (DNSZones with view=public) selects no usable DNSZone; " +
+		"no server accepts DNSZone blog/rejected: it selects no server; no view selects DNSZone dns/unlabelled, so check its labels"
 	if got != want {
 		t.Errorf("got %q", got)
 	}
