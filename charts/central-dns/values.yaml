@@ -143,7 +143,7 @@ etcd:
     loadBalancerIP: ""
     # Name or address at which joining clusters reach etcd, which is also added to its certificate. Default: loadBalancerIP.
     host: ""
-    # Networks that may connect to etcd.
+    # Networks that may connect to etcd. Default: those of service, if only service.scope makes etcd public.
     loadBalancerSourceRanges: []
 
 # Certificates for etcd and its clients. Set createCA, enable certManager, or create the three Secrets yourself.

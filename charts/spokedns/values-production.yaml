@@ -1,5 +1,5 @@
-# Add this file to an example for alerts, stricter NetworkPolicies, more replicas and a high pod priority. Each name belongs to one
-# namespace (docs/teams.md). It requires the Prometheus operator's CRDs, and Prometheus in the namespace monitoring.
+# Add this file to an example for alerts, stricter NetworkPolicies, more replicas and a high pod priority. It requires the Prometheus
+# operator's CRDs, and Prometheus in the namespace monitoring.
 #
 #     helm install dns charts/spokedns --values charts/spokedns/examples/split-horizon.yaml \
 #         --values charts/spokedns/values-production.yaml

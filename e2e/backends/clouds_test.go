@@ -26,9 +26,10 @@ func TestClouds(t *testing.T) {
 	program := stack.WebhookProgram(t)
 	for name, open := range clouds() {
 		for what, test := range map[string]func(*cloudSite){
-			"second run changes nothing":    secondRunChangesNothing,
-			"an outage loses no records":    outageLosesNoRecords,
-			"refused writes block one view": refusedWritesBlockOneView,
+			"second run changes nothing":     secondRunChangesNothing,
+			"an outage loses no records":     outageLosesNoRecords,
+			"refused writes block one view":  refusedWritesBlockOneView,
+			"private addresses stay private": privateAddressesStayPrivate,
 		} {
 			t.Run(name+"/"+what, func(t *testing.T) {
 				t.Parallel()
@@ -202,6 +203,20 @@ func (s *cloudSite) failures(view, kind string) float64 {
 	m, err := s.webhook.Metrics(s.Context())
 	s.must(err)
 	return m.Sum("spokedns_errors_total", "view="+view, "kind="+kind)
+}
+
+// The views have no setting addresses. For Google and Route 53, only the service tells that the zone is public.
+func privateAddressesStayPrivate(s *cloudSite) {
+	public, private := wantedRecord("www."+cloudZone, "A", "192.0.2.1"), wantedRecord("db."+cloudZone, "A", "10.0.0.1")
+	s.wanted.Serve(public, private, wantedRecord("db."+bindZone, "A", "10.0.0.1"))
+	s.awaitOnBIND("db", "10.0.0.1")
+	s.must(s.awaitIdle(1))
+	has := func(e *endpoint.Endpoint) bool {
+		return slices.ContainsFunc(s.records(), func(r backend.RRset) bool { return r.Name == e.DNSName && r.Type == "A" })
+	}
+	if isPrivateZone := strings.Contains(s.section, "type: private"); !has(public) || has(private) != isPrivateZone {
+		s.Errorf("the zone has %v", s.records())
+	}
 }
 
 // Records must be read back as they were written. Then neither the running external-dns nor a new one plans any changes.

@@ -166,6 +166,14 @@ func TestOneValueOpensTheCenterToOtherNetworks(t *testing.T) {
 	}
 }
 
+func TestEtcdIsNotMoreOpenThanTheNameServerThatMakesItPublic(t *testing.T) {
+	r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center"),
+		"--set", "centralDNS.service.scope=public,centralDNS.service.loadBalancerSourceRanges={198.51.100.0/24}")
+	if got := get[corev1.Service](r, "Service", "edge-central-dns-etcd").Spec.LoadBalancerSourceRanges; len(got) != 1 {
+		t.Errorf("got the ranges %q, want those of the name server", got)
+	}
+}
+
 // Auto Mode ignores the annotations of the built-in controller. A changed scheme would replace a load balancer and its addresses.
 func TestEKSAutoModeGetsItsOwnAnnotations(t *testing.T) {
 	const prefix = "service.beta.kubernetes.io/aws-load-balancer-"

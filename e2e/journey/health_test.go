@@ -43,7 +43,8 @@ func TestAnswersFollowReadiness(t *testing.T) {
 					rules:   "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: true, ready: true, ttl: 2s}\n- {action: drop}",
 				}},
 				options: "rails: {leaveOutAfter: 1m}\n" +
-					"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
+					"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n" +
+					"externalDNSFilters: {namespaces: [" + s.ns + "]}\n",
 			}
 			s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{address}})
 			s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})

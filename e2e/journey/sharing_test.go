@@ -73,7 +73,8 @@ func (s *site) setupForSharing(owner, ruleSettings, server string) setup {
 			rules: "- {match: {namespaces: [" + s.ns + "]}, action: keep, ttl: 2s, " + ruleSettings + "}\n- {action: drop}",
 		}},
 		options: "rails: {leaveOutAfter: 1m}\n" +
-			"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
+			"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n" +
+			"externalDNSFilters: {namespaces: [" + s.ns + "]}\n",
 	}
 }
 

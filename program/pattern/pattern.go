@@ -12,6 +12,9 @@ type Pattern struct{ parts []string }
 // Parse parses a pattern. Every text is valid.
 func Parse(s string) Pattern { return Pattern{strings.Split(s, "*")} }
 
+// Literal returns the pattern that only matches a text, even if that has a star.
+func Literal(s string) Pattern { return Pattern{[]string{s}} }
+
 // ParseAll parses several patterns.
 func ParseAll(texts []string) []Pattern {
 	out := make([]Pattern, len(texts))

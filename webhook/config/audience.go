@@ -35,7 +35,7 @@ func (v View) mayBePublic() bool {
 func (f *File) restrictPublicViews() {
 	for i, v := range f.Views {
 		if v.isPublic() && f.leavesAddressesOpen(v) {
-			f.Views[i].Addresses = policy.OnlyPublic()
+			f.Views[i].Addresses, f.Views[i].HasDefaultAddresses = policy.OnlyPublic(), true
 		}
 	}
 }
@@ -52,12 +52,15 @@ func (f *File) leavesAddressesOpen(v View) bool {
 	return v.Addresses == nil && !rewritesAllOthers
 }
 
+// DependsOnZoneType reports whether only the DNS service can tell in which zones a view gets private addresses.
+func (f *File) DependsOnZoneType(v View) bool { return v.mayBePublic() && f.leavesAddressesOpen(v) }
+
 // PrivateAddressAdvice returns what users can do about private addresses in a view whose zones are probably public, and that may get such
 // addresses without its setting addresses. It returns "" for other views.
 func (f *File) PrivateAddressAdvice(v View) string {
 	advice := "To keep them out, set addresses: public " + v.Where() + ". If they are intended, set addresses: [public, private]"
 	switch {
-	case v.Addresses != nil, v.mayBePublic() && f.leavesAddressesOpen(v): // in the second case, the service tells which zones are public
+	case v.Addresses != nil, f.DependsOnZoneType(v):
 		return ""
 	case v.isPublic(), v.Name == "public":
 		return "Its zones are public. " + advice

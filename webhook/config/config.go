@@ -76,7 +76,7 @@ func (f *File) Policy() policy.Config {
 	views := make([]policy.View, len(f.Views))
 	for i, v := range f.Views {
 		views[i] = v.View
-		views[i].MayBePublic = v.mayBePublic() && f.leavesAddressesOpen(v)
+		views[i].HasDefaultAddresses = v.HasDefaultAddresses || f.DependsOnZoneType(v)
 	}
 	filters := f.Filters
 	if len(filters.Namespaces) == 0 && f.ExternalDNS.Namespace != "" {

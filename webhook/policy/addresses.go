@@ -168,7 +168,7 @@ func (p *publisher) restrict(first int) {
 	p.noteUnmapped()
 	removed, hasAddress := p.removeForbidden(first)
 	if len(removed) > 0 {
-		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
+		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", ") + p.view.origin)
 	}
 	if hasAddress || p.verdict.holds != holdsNothing {
 		return

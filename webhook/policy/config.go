@@ -28,8 +28,9 @@ type View struct {
 	Rules []Rule        `yaml:"rules" help:"the first matching rule applies; names that match no rule keep their own targets"`
 	// Addresses limits the addresses of all records, whatever the rules decide.
 	Addresses Addresses `yaml:"addresses" help:"the only addresses that the view may get: public, private, or a list of ranges; default: public if its zones are known to be public, and otherwise all"`
-	// MayBePublic is true if only the DNS service knows which zones are public. Those then get only public addresses; see Facts.IsPublic.
-	MayBePublic bool `yaml:"-" json:"-"`
+	// HasDefaultAddresses is true if public zones get only public addresses, although users have not set Addresses. That is nil if only the
+	// DNS service knows which zones are public; see Facts.IsPublic.
+	HasDefaultAddresses bool `yaml:"-" json:"-"`
 	// Prefer moves names from one kind of object to another.
 	Prefer []string `yaml:"prefer" help:"kinds of objects, as in rules: if several objects have one name, that of the first kind with an address is published; other kinds are treated as without a list"`
 }

@@ -141,7 +141,7 @@ func TestALocalViewRemembersWhoCameFirstWithoutARefusal(t *testing.T) {
 	}
 }
 
-var adviceInRefusal = regexp.MustCompile(`give the webhook names: (\{.*\})|add (\{.*\}) to the webhook's names.allow`)
+var adviceInRefusal = regexp.MustCompile(`set names: (\{.*\})|add (\{.*\}) to names.allow`)
 
 func TestTheAdviceOfARefusalGrantsTheName(t *testing.T) {
 	owner := createdAt(1, ingress("shop/x", "nginx", shop, "10.0.0.1"))
@@ -165,6 +165,31 @@ func TestTheAdviceOfARefusalGrantsTheName(t *testing.T) {
 			if r := decide(); err != nil || strings.Contains(fmt.Sprint(r.Decisions), "not allowed") {
 				t.Errorf("%s with %v: after %q, got %v, %v", host, allow, advice[0], r.Decisions, err)
 			}
+		}
+	}
+}
+
+func TestAGrantForAWildcardItselfDoesNotShareTheNamesBelow(t *testing.T) {
+	config := allowing(exclusive(oneView()), policy.Grant{Hosts: []string{"*"}},
+		policy.Grant{Hosts: []string{`\*.Example.org.`}, Shared: true})
+	for host, isShared := range map[string]bool{"*.example.org": true, shop: false, "*." + shop: false} {
+		first := createdAt(1, ingress("shop/x", "nginx", host, "10.0.0.1"))
+		all := []*claim.Claim{first, createdAt(2, ingress("blog/x", "nginx", host, "10.0.0.2"))}
+		if r := adjust(t, config, factsWith(all, nil), reportedFor(all)...); (refusedAt(r, host) == nil) != isShared {
+			t.Errorf("%s: got %v", host, r.Decisions)
+		}
+	}
+}
+
+// Both a host and its wildcard are validated at the same name.
+func TestAChallengeStaysWithWhoeverCameFirst(t *testing.T) {
+	wildcard := createdAt(1, ingress("shop/x", "nginx", "*."+shop, "10.0.0.1"))
+	host := createdAt(2, ingress("blog/x", "nginx", shop, "10.0.0.1"))
+	ofShop, ofBlog := txtClaim(4, "shop", acme+shop), txtClaim(3, "blog", acme+shop)
+	all := []*claim.Claim{wildcard, host, ofShop, ofBlog}
+	for refused, published := range map[string][]*claim.Claim{"[blog]": {wildcard, host}, "[shop]": {wildcard, host, ofBlog}} {
+		if r := adjust(t, exclusive(oneView()), factsWith(all, published), reportedFor(all)...); fmt.Sprint(refusedAt(r, acme+shop)) != refused {
+			t.Errorf("got %v, want a refusal of %s", r.Decisions, refused)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (c Config) ReadsGateways() bool {
 		return len(r.Match.Gateways)+len(r.Match.GatewayClasses)+len(r.Match.TargetCIDRs) > 0 || r.Match.GatewayLabelFilter != ""
 	}
 	return c.hasNAT() || slices.ContainsFunc(c.Views, func(v View) bool {
-		return v.Addresses != nil || v.MayBePublic || slices.ContainsFunc(v.Rules, byGateway)
+		return v.Addresses != nil || v.HasDefaultAddresses || slices.ContainsFunc(v.Rules, byGateway)
 	})
 }
 

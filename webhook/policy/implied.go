@@ -26,8 +26,8 @@ func (r *run) yields(c *claim.Claim, host string) bool {
 		})
 	}
 	// Between namespaces, access decides who has the host.
-	return slices.ContainsFunc(r.facts.Claims.ByHost(host), func(other *claim.Claim) bool {
-		return other.Namespace == c.Namespace && other.Requests(host) && serves(other, host)
+	return !serves(c, host) && slices.ContainsFunc(r.facts.Claims.ByHost(host), func(other *claim.Claim) bool {
+		return other.Namespace == c.Namespace && serves(other, host)
 	})
 }
 

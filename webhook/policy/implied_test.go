@@ -32,6 +32,10 @@ func TestACertificateChangesNoAnswer(t *testing.T) {
 		"another Ingress lists it under tls": {
 			rules: dropLAN, objects: internal + "ingress/a/y 10.0.0.2 {onlyInTLS: [HOST]}", reported: "ingress/a/y 10.0.0.1 10.0.0.2",
 		},
+		"it is under tls, below an internal wildcard": {
+			rules: dropLAN, reported: "ingress/a/y 10.0.0.2",
+			objects: "ingress/a/x 10.0.0.1 {ingressClass: lan, hosts: ['*.example.org']}; ingress/a/y 10.0.0.2 {onlyInTLS: [HOST]}",
+		},
 		"as with external-dns": {
 			config: "names: {fromCertificates: true}", objects: "ingress/a/x 10.0.0.1; " + solver, reported: merged, want: merged,
 		},

@@ -23,7 +23,7 @@ type Names struct {
 type Grant struct {
 	Namespaces      []string          `yaml:"namespaces" help:"namespaces of the objects; * for any characters; empty: all"`
 	NamespaceLabels map[string]string `yaml:"namespaceLabels" help:"labels the namespace must have, all of them; * for any value"`
-	Hosts           []string          `yaml:"hosts" help:"host names; {{namespace}} is that of the object, *.example.org covers every name below example.org"`
+	Hosts           []string          `yaml:"hosts" help:"host names; {{namespace}} is that of the object, *.example.org covers every name below example.org, and with a backslash before it only the wildcard"`
 	Shared          bool              `yaml:"shared" help:"these namespaces may publish one name together, even if names are exclusive"`
 }
 
@@ -68,7 +68,7 @@ func (n Names) validate(path string, errs *setting.Errors) {
 func validateHostPattern(text string) error {
 	const exampleNamespace = "namespace"
 	_, err := hostsOf(text, exampleNamespace)
-	if err == nil && !matchesHosts(pattern.In(exampleNamespace, text)) {
+	if err == nil && !matchesHosts(pattern.In(exampleNamespace, strings.TrimPrefix(text, literalStar+"."))) {
 		err = errHostGlob
 	}
 	if err != nil && strings.Contains(text, "{{") {
@@ -77,7 +77,15 @@ func validateHostPattern(text string) error {
 	return err
 }
 
+// literalStar begins an entry of Grant.Hosts that only matches the wildcard itself, and not the names below it.
+const literalStar = `\*`
+
 // hostsOf returns the pattern for an entry of Grant.Hosts in a namespace.
 func hostsOf(text, namespace string) (pattern.Pattern, error) {
-	return parseHostGlob(pattern.In(namespace, text))
+	text = pattern.In(namespace, text)
+	if host, isWildcard := strings.CutPrefix(text, literalStar+"."); isWildcard && !strings.Contains(host, "*") {
+		_, err := parseHostGlob(host)
+		return pattern.Literal("*." + strings.TrimSuffix(strings.ToLower(host), ".")), err
+	}
+	return parseHostGlob(text)
 }

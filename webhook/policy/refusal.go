@@ -56,17 +56,18 @@ func (h *host) nameOwners() {
 
 // adviceToGrant returns how to allow a host to one namespace, or to several together.
 func adviceToGrant(hasGrants bool, host string, namespaces ...string) string {
-	entry := fmt.Sprintf("hosts: [%q]", host)
+	entry := fmt.Sprintf("hosts: [%q]", strings.Replace(host, "*", literalStar, 1))
 	if len(namespaces) > 1 {
 		entry += ", shared: true"
 	}
 	if !slices.Contains(namespaces, "") { // an object without a namespace only matches a grant for all
 		entry = `namespaces: ["` + strings.Join(slices.Compact(namespaces), `", "`) + `"], ` + entry
 	}
+	const inChart = " (in the chart: below webhook.config)"
 	if hasGrants {
-		return "add {" + entry + "} to the webhook's names.allow"
+		return "add {" + entry + "} to names.allow" + inChart
 	}
-	return `give the webhook names: {allow: [{hosts: ["*"]}, {` + entry + `}]}`
+	return `set names: {allow: [{hosts: ["*"]}, {` + entry + `}]}` + inChart
 }
 
 // omitNeedlessRefusals does not report the refusals by which an object loses nothing. Teams can split a host by paths, or share one

@@ -25,6 +25,7 @@ type view struct {
 
 	prefer    kindOrder
 	addresses addressSet
+	origin    string // tells users where addresses comes from, if they have not set it
 
 	inPublicZone *view // the view for the names in public zones; nil: it is the same
 }
@@ -89,9 +90,13 @@ func compile(c Config) *Policy {
 			p.gatewaysInRules = append(p.gatewaysInRules, out.rules[i].gateways...)
 			p.classesInRules = append(p.classesInRules, r.Match.IngressClasses...)
 		}
-		if v.MayBePublic {
+		const byDefault = " (the default in a public zone; addresses: [public, private] allows it)"
+		switch {
+		case v.HasDefaultAddresses && v.Addresses != nil:
+			out.origin = byDefault
+		case v.HasDefaultAddresses:
 			out.inPublicZone = new(out)
-			out.inPublicZone.addresses = OnlyPublic().compile()
+			out.inPublicZone.addresses, out.inPublicZone.origin = OnlyPublic().compile(), byDefault
 		}
 		p.views = append(p.views, out)
 		p.viewNames = append(p.viewNames, v.Name)
@@ -127,6 +132,12 @@ func compileTarget(name string, t Target) *answer {
 
 // fingerprint returns the first 8 bytes of the configuration's hash, in hexadecimal.
 func (c Config) fingerprint() string {
+	switch { // stored fingerprints have false for a setting that was omitted
+	case c.Names.Exclusive == nil:
+		c.Names.Exclusive = new(false)
+	case !*c.Names.Exclusive:
+		c.Names.Exclusive = nil
+	}
 	text, _ := json.Marshal(c) // it has no type that could fail
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }

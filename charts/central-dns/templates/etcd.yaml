@@ -206,7 +206,9 @@ spec:
   {{- with .Values.etcd.service.loadBalancerIP }}
   loadBalancerIP: {{ . | quote }}
   {{- end }}
-  {{- with .Values.etcd.service.loadBalancerSourceRanges }}
+  {{- $inheritsPublicScope := and (not .Values.etcd.service.scope) (eq (toString .Values.service.scope) "public") }}
+  {{- $inheritedRanges := ternary .Values.service.loadBalancerSourceRanges list $inheritsPublicScope }}
+  {{- with .Values.etcd.service.loadBalancerSourceRanges | default $inheritedRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
   {{- end }}

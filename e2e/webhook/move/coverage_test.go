@@ -17,6 +17,8 @@ func intendedDifferences() map[string]string {
 	return map[string]string{
 		"a name that the provider fails to write":       "all annotations are valid, and the provider coredns gets no IPv6 addresses",
 		"a record whose object has no TTL":              "the annotation ttl is never removed, and --rfc2136-min-ttl is always set",
+		"several namespaces for one name":               "the release gets the values in likeExternalDNS",
+		"solvers, and wildcards under `tls`":            "the same",
 		"several objects for one name":                  "they have the same kind and settings, and request CNAMEs or different set identifiers",
 		"a zone's own name without an ownership record": "it is only requested with a suitable prefix, or with an old ownership record",
 		"nested private zones in Route 53":              "the child zone is only private if its parent is not",

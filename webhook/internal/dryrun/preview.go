@@ -134,9 +134,14 @@ func (s *Session) WarnOfPrivateAddresses(p *preview.Plan) {
 	f := s.Configuration()
 	for _, v := range f.Views {
 		i := slices.IndexFunc(p.Views, func(shown preview.View) bool { return shown.Name == v.Name })
-		if advice := f.PrivateAddressAdvice(v); advice != "" && i >= 0 {
+		switch advice := f.PrivateAddressAdvice(v); {
+		case i < 0:
+		case advice != "":
 			warnings, notes := p.PrivateAddresses(&p.Views[i], advice)
 			p.Warnings, p.Notes = append(p.Warnings, warnings...), append(p.Notes, notes...)
+		case p.Views[i].Empty && f.DependsOnZoneType(v):
+			const unknown = "That only happens in private zones, and this plan has not asked the DNS service for their type"
+			p.Notes = append(p.Notes, slices.Concat(p.PrivateAddresses(&p.Views[i], unknown))...)
 		}
 	}
 }

@@ -84,8 +84,8 @@ func (c *conversion) allowPrivateAddresses() {
 		return // validateConfiguration reports it
 	}
 	for i, restricted := range file.Policy().Views {
-		if v := c.views[i]; v.settings["addresses"] == nil && (restricted.Addresses != nil || restricted.MayBePublic) {
-			v.settings["addresses"] = []string{"public", "private"}
+		if restricted.HasDefaultAddresses {
+			c.views[i].settings["addresses"] = []string{"public", "private"}
 		}
 	}
 }

@@ -14,12 +14,13 @@ import (
 // HasOtherOwners reports whether a zone has an ownership record, a heartbeat or a shared name of another cluster.
 func (s *Snapshot) HasOtherOwners() bool {
 	hasForeignHeartbeatOrSharedName := func(content Content) bool { return content.Shared != nil && content.Shared.HasOtherClusters() }
-	return s.hasForeignOwnershipRecord() || slices.ContainsFunc(s.Contents, hasForeignHeartbeatOrSharedName)
+	isOfOtherCluster := func(owner string) bool { return !slices.Contains(s.Identity().UsedIDs(), owner) }
+	return slices.ContainsFunc(s.otherOwners(), isOfOtherCluster) || slices.ContainsFunc(s.Contents, hasForeignHeartbeatOrSharedName)
 }
 
-// scanForForeignOwnershipRecord reports whether an ownership record has another owner ID than ours. It reads all records, so callers use
-// hasForeignOwnershipRecord, which caches the result.
-func (r *Records) scanForForeignOwnershipRecord() bool {
+// scanForOtherOwners returns the owner IDs in ownership records, except the configured one. It reads all records, so callers use
+// otherOwners, which caches the result.
+func (r *Records) scanForOtherOwners() (owners []string) {
 	for i := range r.contents {
 		for j := range r.contents[i].RRsets {
 			set := &r.contents[i].RRsets[j]
@@ -28,11 +29,12 @@ func (r *Records) scanForForeignOwnershipRecord() bool {
 				continue // not an ownership record
 			}
 			if owner != r.registry.Owner() {
-				return true
+				owners = append(owners, owner)
 			}
 		}
 	}
-	return false
+	slices.Sort(owners)
+	return slices.Clone(slices.Compact(owners))
 }
 
 // isEncryptedWithOtherKey reports whether a record without a readable owner ID is the encrypted ownership record of another cluster. If the

@@ -26,11 +26,11 @@ type Records struct {
 	build    sync.Once                            // of byName
 
 	// These functions compute their results at the first call, see recordsOf.
-	withOtherPrefix           func() map[viewKey]otherName       // ownership records with another prefix, by the records that they describe
-	owners                    func() ([]*backend.RRset, bool)    // the ownership record of every record; false: external-dns must find them
-	types                     func() typeFilter                  // which types a name may have
-	hasForeignOwnershipRecord func() bool                        // an ownership record has another owner ID than ours
-	ownedNames                func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
+	withOtherPrefix func() map[viewKey]otherName       // ownership records with another prefix, by the records that they describe
+	owners          func() ([]*backend.RRset, bool)    // the ownership record of every record; false: external-dns must find them
+	types           func() typeFilter                  // which types a name may have
+	otherOwners     func() []string                    // the owner IDs in ownership records, except the configured one
+	ownedNames      func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry, identity *Identity) *Records {
@@ -38,7 +38,7 @@ func recordsOf(contents []Content, views *Views, registry ownership.Registry, id
 	r.withOtherPrefix = sync.OnceValue(r.findOwnershipWithOtherPrefix)
 	r.owners = sync.OnceValues(r.findOwners)
 	r.types = sync.OnceValue(r.newTypeFilter)
-	r.hasForeignOwnershipRecord = sync.OnceValue(r.scanForForeignOwnershipRecord)
+	r.otherOwners = sync.OnceValue(r.scanForOtherOwners)
 	r.ownedNames = sync.OnceValue(r.countOwnedNames)
 	return r
 }
