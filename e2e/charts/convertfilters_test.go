@@ -30,14 +30,15 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 		instances := []string{randomInstance(r, "a"), randomInstance(r, "b")}
 		values, err := exec.CommandContext(t.Context(), program, "convert", "--zone=example.org",
 			"--like="+yamlFile(t, instances[0]), "--like="+yamlFile(t, instances[1])).Output()
-		rendered, renderErr := manifest(t, chart, valuesFile(t, string(values)))
+		// The objects share hosts between namespaces, which external-dns allows.
+		rendered, renderErr := manifest(t, chart, valuesFile(t, string(values)), "--set", "webhook.config.names.exclusive=false")
 		if err != nil || renderErr != nil {
 			t.Fatalf("%s: %v, %v", instances, err, renderErr)
 		}
 
 		views := plannedRecords(t, program, rendered, "--file="+objects)
 		for i, instance := range instances {
-			want := plannedRecords(t, program, instance, "--file="+objects, "--zone=example.org")[0] // an instance has one view
+			want := plannedRecords(t, program, instance, "--file="+objects, "--zone=example.org", "--no-exclusive-names")[0] // its only view
 			compared += len(want)
 			if !maps.Equal(want, views[i]) {
 				t.Errorf("seed %d: %s\n%s\n%s", seed, instance, values, cmp.Diff(want, views[i]))

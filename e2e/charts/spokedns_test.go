@@ -37,7 +37,7 @@ centralDNS:
 		`{"webhook":false,"ipcontroller":true}`:      {"edge-ipcontroller"},
 		`{"webhook":false,"corednsconfig":true}`:     {"edge-corednsconfig"},
 		`{"webhook":false,"zonecontroller":true}`:    {"edge-zonecontroller"},
-		`{"webhook":false,"centralDNS":true}`:        {"edge-central-dns", "edge-central-dns-etcd"},
+		`{"webhook":false,"centralDNS":true}`:        {"edge-central-dns", "edge-central-dns-etcd", "edge-central-dns-watch"},
 		`{"ipcontroller":true,"corednsconfig":true}`: {"edge-corednsconfig", "edge-ipcontroller", "edge-webhook"},
 		`{"webhook":false,"publicDNS":true}`:         {"edge-public-dns"},
 		`{"webhook":false,"internalDNS":true}`:       {"edge-internal-dns"},
