@@ -87,8 +87,11 @@ const (
 	changedSetID                   // the object has got another set identifier
 )
 
-// abandonedHost is a host that a Service has given up, and whose addresses the claim did not contain: those of nodes or pods.
-type abandonedHost string
+// abandonedHost is a host that an object other than a solver has given up.
+type abandonedHost struct {
+	name                string
+	hadUnknownAddresses bool // the entry is only about Services with the addresses of nodes or pods, which their claims lack
+}
 
 func remember[T comparable](f *former, key T, now time.Time) {
 	f.set(maphash.Comparable(f.seed, key), now.UnixNano())
@@ -128,8 +131,9 @@ func (f *former) recordAbandonedHosts(old, current *Claim, now time.Time) {
 	for _, host := range old.Hosts {
 		// A Service that neither has an address nor waits for one publishes those of nodes or pods.
 		usedNodesOrPods := old.Kind == "service" && old.hasUnknownAddress(host) && !old.Awaits(host)
-		if usedNodesOrPods && isGivenUp(host) {
-			remember(f, abandonedHost(host), now)
+		if isGivenUp(host) && !old.IsSolver {
+			remember(f, abandonedHost{name: host}, now)
+			remember(f, abandonedHost{name: host, hadUnknownAddresses: usedNodesOrPods}, now)
 		}
 	}
 }
@@ -195,7 +199,12 @@ func ChangedSetID(f Facts, object Ref) bool {
 // LostUnknownAddresses reports whether a Service with the addresses of nodes or pods has given up a host in the last minutes before a
 // Snapshot. Formerly does not know these addresses.
 func LostUnknownAddresses(f Facts, host string) bool {
-	return !rememberedAt(f, abandonedHost(host)).IsZero()
+	return !rememberedAt(f, abandonedHost{name: host, hadUnknownAddresses: true}).IsZero()
+}
+
+// WasServed reports whether an object other than a solver has given up a host in the last minutes before a Snapshot.
+func WasServed(f Facts, host string) bool {
+	return !rememberedAt(f, abandonedHost{name: host}).IsZero()
 }
 
 // CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.

@@ -14,6 +14,8 @@ type access struct {
 	name     string
 	requests []request // enforce marks them as refused or uncertain
 	refused  []Refusal
+
+	keepsAnswers func(*request) bool // whether the name would stay as it is published with a request; nil: that is unknown
 }
 
 // mayOwnName reports whether the request is an object's, and is not refused yet. The configuration needs no grant, and owns no name.
@@ -130,7 +132,7 @@ func (a *access) reserveForOwner() {
 		a.markUncertain(why)
 		return
 	}
-	owner := cmp.Or(current, oldest)
+	owner := cmp.Or(current, a.successor(), oldest)
 	for i := range a.requests {
 		req := &a.requests[i]
 		if !a.competesWith(req, owner) {
@@ -146,6 +148,15 @@ func (a *access) reserveForOwner() {
 			a.refuse(req, owner.claim)
 		}
 	}
+}
+
+// successor returns the oldest object that already has the published answers, or nil. When the owner leaves, a namespace that has served
+// the name with it comes before an older object with another answer.
+func (a *access) successor() *request {
+	if a.keepsAnswers == nil {
+		return nil
+	}
+	return oldestAllowed(a.requests, a.keepsAnswers)
 }
 
 // mayHideRival reports whether a request is only known from a label, and another namespace has or requests the name. hiddenRivals

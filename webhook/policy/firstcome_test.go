@@ -58,6 +58,40 @@ func TestOnlyANamespaceThatLosesSomethingIsTold(t *testing.T) {
 	}))
 }
 
+func TestTheAnswerStaysWhenItsOwnerLeaves(t *testing.T) {
+	const intruder = "ingress/b/x 10.0.0.2 {annotations: {DNS/webhook-target: 198.51.100.66}}; "
+	checkRecords(t, withDefaults(map[string]situation{
+		"its own address": {
+			objects: "ingress/b/x 10.0.0.2; ingress/c/x 10.0.0.1", reported: "ingress/b/x 10.0.0.1 10.0.0.2",
+			published: "ingress/a/x 10.0.0.1", want: "ingress/c/x 10.0.0.1",
+		},
+		"a target": {
+			rules: allToHub, objects: intruder + "ingress/c/x 10.0.0.1", reported: "ingress/b/x 10.0.0.1 10.0.0.2",
+			published: "ingress/a/x 203.0.113.10", want: "ingress/c/x 203.0.113.10",
+		},
+		"nobody else has it": {
+			objects: "ingress/b/x 10.0.0.2; ingress/c/x 10.0.0.3", reported: "ingress/b/x 10.0.0.2 10.0.0.3",
+			published: "ingress/a/x 10.0.0.1", want: "ingress/b/x 10.0.0.2",
+		},
+	}))
+}
+
+func TestAWeightedRecordOfARefusedNamespaceStays(t *testing.T) {
+	const (
+		blue    = "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: blue}}; "
+		green   = "ingress/b/x 10.0.0.2 {annotations: {DNS/set-identifier: green}}"
+		both    = "ingress/a/x 10.0.0.1 #blue; ingress/b/x 10.0.0.2 #green"
+		labeled = "ingress/a/x 10.0.0.1 #blue; ingress/a/x 10.0.0.2 #green"
+	)
+	checkRecords(t, withDefaults(map[string]situation{
+		"its ownership record names the owner": {objects: blue + green, reported: both, published: labeled, want: labeled},
+		"it was the owner's": {
+			objects: blue + green, reported: both, published: "ingress/a/x 10.0.0.1 #blue; ingress/a/x 10.0.0.3 #green",
+			want: "ingress/a/x 10.0.0.1 #blue",
+		},
+	}))
+}
+
 func TestAnAddressOfAnotherNamespaceIsNotAdded(t *testing.T) {
 	const owner, reported = "service/a/x 10.0.0.1; ", "service/a/x 10.0.0.1 10.0.0.2"
 	checkRecords(t, withDefaults(map[string]situation{

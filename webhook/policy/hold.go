@@ -95,11 +95,16 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 	}
 	existing, err := p.existing(requested, ofType)
 	for _, published := range existing {
-		req := p.inView.refusedRequestOf(p.inView.retentionRecordOf(published))
+		record := p.inView.retentionRecordOf(published)
+		req := p.inView.refusedRequestOf(record)
 		if req == nil {
 			continue
 		}
-		if p.keepPublished(requested, published, requested.withResource(&req.claim.Ref)) {
+		object := &req.claim.Ref
+		if record.Object != (claim.Ref{}) && record.Object.Namespace != object.Namespace { // a kept record gives no name to a namespace
+			object = &record.Object
+		}
+		if p.keepPublished(requested, published, requested.withResource(object)) {
 			p.verdict.holds = holdsRecords
 		}
 	}
@@ -107,19 +112,26 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 }
 
 // refusedRequestOf returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
-// the record must belong to the request's namespace, unless its owner is unknown.
+// the record must belong to the request's namespace, unless its owner is unknown, or it has the request's set identifier and values.
 func (hv *hostInView) refusedRequestOf(record *retention.Record) *requestInView {
 	if record.Object == configurationRef() { // it has no namespace, like a request without an object
 		return nil
 	}
 	isOwnerUnknown := record.Object == (claim.Ref{})
 	for _, req := range hv.requests {
-		mayBeItsRecord := isOwnerUnknown || record.Object.Namespace == req.claim.Namespace
+		mayBeItsRecord := isOwnerUnknown || record.Object.Namespace == req.claim.Namespace || req.requestsExactly(record)
 		if req.refused && mayBeItsRecord && req.ruling(record.Type).Result != retention.Excluded {
 			return req
 		}
 	}
 	return nil
+}
+
+// requestsExactly reports whether a record has the set identifier and the values of the request. The ownership records of all set
+// identifiers can name the same object.
+func (req *requestInView) requestsExactly(record *retention.Record) bool {
+	hasSetID := record.SetID != "" && slices.Contains(req.claim.SetIDsOf(record.Name), record.SetID)
+	return hasSetID && includes(slices.Concat(req.targets, req.rewrittenValues()), record.Values)
 }
 
 // keepPublished adds an endpoint as it is published now, as far as the view does not exclude it. It reports whether anything is left.

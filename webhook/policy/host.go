@@ -81,7 +81,7 @@ func (h *host) gatherRequests(entries []entry) {
 		h.attributeUnclaimed()
 		h.holdReason = h.whyPublisherIsUnreadable()
 	}
-	names := access{run: h.run, name: h.name, requests: h.requests}
+	names := access{run: h.run, name: h.name, requests: h.requests, keepsAnswers: h.keepsAnswers}
 	names.enforce(covering)
 	h.refused = names.refused
 	for i := range h.requests {

@@ -21,7 +21,9 @@ func (r *run) yields(c *claim.Claim, host string) bool {
 	}
 	if c.IsSolver {
 		// The solver of a Gateway is in another namespace than the route. An object that external-dns filters out is usually internal.
-		return len(r.policy.listed[host]) > 0 || slices.ContainsFunc(r.facts.Claims.ByHost(host), func(other *claim.Claim) bool {
+		// A solver is deleted a little later than its object.
+		isOfOthers := len(r.policy.listed[host]) > 0 || claim.WasServed(r.facts.Claims, host)
+		return isOfOthers || slices.ContainsFunc(r.facts.Claims.ByHost(host), func(other *claim.Claim) bool {
 			return serves(other, host) && r.grants.mayPublish(other.Namespace, host) != no
 		})
 	}

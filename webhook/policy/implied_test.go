@@ -28,6 +28,7 @@ func TestACertificateChangesNoAnswer(t *testing.T) {
 		"a wildcard has the name": {
 			objects: "ingress/a/x 10.0.0.1 {hosts: ['*.example.org']}; " + solver, reported: "ingress/a/solver 10.0.0.2", says: "only a certificate",
 		},
+		"its object is deleted":     {before: "ingress/a/x 10.0.0.1", objects: solver, reported: "ingress/a/solver 10.0.0.2"},
 		"only a solver requests it": {objects: solver, reported: "ingress/a/solver 10.0.0.2", want: "ingress/a/solver 10.0.0.2"},
 		"another Ingress lists it under tls": {
 			rules: dropLAN, objects: internal + "ingress/a/y 10.0.0.2 {onlyInTLS: [HOST]}", reported: "ingress/a/y 10.0.0.1 10.0.0.2",
