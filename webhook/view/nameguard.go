@@ -28,7 +28,8 @@ type nameGuard struct {
 	facts    *factSource
 	dryRun   bool
 
-	hasSeenOtherOwners *atomic.Bool // survives a reload
+	hasSeenOtherOwners *atomic.Bool                    // survives a reload
+	checked            atomic.Pointer[map[string]bool] // the names that the last Apply was to create, and whose owners were read
 }
 
 // otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
@@ -75,7 +76,13 @@ func (g *nameGuard) refreshedFor(
 		return snapshot, nil
 	}
 
-	needed := g.refreshNeededBy(entries, snapshot)
+	// A name that keeps failing would cost as many reads as writes. Until another cluster appears, its retries rely on the caches.
+	var retried map[string]bool
+	if last := g.checked.Load(); last != nil && !competesWithOtherClusters {
+		retried = *last
+	}
+	defer func() { g.noteChecked(entries, retried, outdated) }()
+	needed := g.refreshNeededBy(entries, snapshot, retried)
 	// Even without a cache, another cluster may have created a name since the synchronization began. The write itself would only detect
 	// that in its own view, so all views are listed again.
 	mayBeOvertaken := competesWithOtherClusters && slices.ContainsFunc(entries, (*write.Entry).CreatesRecord)
@@ -83,6 +90,17 @@ func (g *nameGuard) refreshedFor(
 		return snapshot, nil
 	}
 	return g.refreshAndList(ctx, needed, snapshot)
+}
+
+// noteChecked remembers the names of the entries that are not created yet, and whose owners were read now or for an earlier attempt.
+func (g *nameGuard) noteChecked(entries []*write.Entry, earlier map[string]bool, outdated map[zones.ViewZone]error) {
+	names := map[string]bool{}
+	for _, x := range entries {
+		if x.Old == nil && earlier[x.Unit] || x.CreatesRecord() && len(outdated) == 0 {
+			names[x.Unit] = true
+		}
+	}
+	g.checked.Store(&names)
 }
 
 // refreshAndList refreshes the caches, and lists all zones again. It returns the old snapshot if there is no new one. outdated are the
@@ -106,8 +124,8 @@ func (g *nameGuard) refreshAndList(
 	return listed, outdated
 }
 
-// refreshNeededBy returns what must be read again to know the owners of the names that the entries create or share.
-func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snapshot) zones.Refresh {
+// refreshNeededBy returns what must be read again to know the owners of the names that the entries share, or create for the first time.
+func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snapshot, retried map[string]bool) zones.Refresh {
 	isShared := func(x *write.Entry) bool {
 		return g.results.SharePolicies(x.View)[x.Unit].Share || snapshot.SharedAt(x.View, x.Unit) != nil
 	}
@@ -116,7 +134,7 @@ func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snap
 		if x.Refused == nil && isShared(x) {
 			needed.AddZone(x.View.In(x.Zone))
 		}
-		if x.CreatesRecord() && g.rules.Exclusive() && !x.View.Local {
+		if x.CreatesRecord() && g.rules.Exclusive() && !x.View.Local && !retried[x.Unit] {
 			g.addOwnershipRecords(needed, snapshot.Zoning, x.Unit)
 		}
 	}
