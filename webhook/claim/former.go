@@ -131,9 +131,12 @@ func (f *former) recordAbandonedHosts(old, current *Claim, now time.Time) {
 	for _, host := range old.Hosts {
 		// A Service that neither has an address nor waits for one publishes those of nodes or pods.
 		usedNodesOrPods := old.Kind == "service" && old.hasUnknownAddress(host) && !old.Awaits(host)
-		if isGivenUp(host) && !old.IsSolver {
-			remember(f, abandonedHost{name: host}, now)
-			remember(f, abandonedHost{name: host, hadUnknownAddresses: usedNodesOrPods}, now)
+		if !isGivenUp(host) || old.IsSolver {
+			continue
+		}
+		remember(f, abandonedHost{name: host}, now)
+		if usedNodesOrPods {
+			remember(f, abandonedHost{name: host, hadUnknownAddresses: true}, now)
 		}
 	}
 }

@@ -132,7 +132,10 @@ func (a *access) reserveForOwner() {
 		a.markUncertain(why)
 		return
 	}
-	owner := cmp.Or(current, a.successor(), oldest)
+	owner := current
+	if owner == nil {
+		owner = cmp.Or(a.successor(), oldest)
+	}
 	for i := range a.requests {
 		req := &a.requests[i]
 		if !a.competesWith(req, owner) {

@@ -15,6 +15,9 @@ type namespacedAddress struct{ namespace, address string }
 // hasStrayAddress reports whether external-dns reports all addresses of the objects that may use the host, and one more that no object in
 // their namespaces has. Such an object could have the name from a template.
 func (h *host) hasStrayAddress() bool {
+	if !h.run.reservesNames() {
+		return false
+	}
 	var unclaimed []string
 	for i := range h.requests {
 		req := &h.requests[i]
@@ -26,7 +29,7 @@ func (h *host) hasStrayAddress() bool {
 		}
 		unclaimed = append(unclaimed, req.unclaimed...)
 	}
-	if len(unclaimed) == 0 || !h.run.reservesNames() || !slices.ContainsFunc(h.requests, h.reportsTargetOf) {
+	if len(unclaimed) == 0 || !slices.ContainsFunc(h.requests, h.reportsTargetOf) {
 		return false
 	}
 	return slices.ContainsFunc(unclaimed, func(address string) bool {
