@@ -338,7 +338,7 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 
 HISTORIES ?= 10000
 SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomFailoversKeepAllProperties \
-               TestRandomIntendedChangesArrive
+               TestRandomIntendedChangesArrive TestRandomSlipsCostNoRecords
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)

@@ -51,7 +51,7 @@ func (f *File) Consistent() error {
 	}
 	// A heartbeat needs kubernetes.enabled, too. That is not checked here, because doctor --no-kubernetes must accept the same file. The
 	// webhook only warns about it.
-	if f.Heartbeat {
+	if f.WritesHeartbeat() {
 		f.requireOwnerID("heartbeat", &errs)
 	}
 	if f.Names.NeedObjects() && !f.Kubernetes.Enabled {

@@ -33,6 +33,18 @@ func WithAnyAffix(txtName string) iter.Seq2[string, string] {
 	return typedRecords(ownername.Readings(txtName, ownername.Unusual))
 }
 
+// MayNoteType reports whether an ownership record with this name could belong to a record of a type, with any affix.
+func MayNoteType(txtName, typ string) bool {
+	for _, records := range []iter.Seq2[string, string]{Records(txtName), WithAnyAffix(txtName)} {
+		for _, found := range records {
+			if found == typ {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func typedRecords(readings iter.Seq[ownername.Reading]) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
 		for r := range readings {

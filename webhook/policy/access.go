@@ -2,10 +2,12 @@ package policy
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // access decides which requests may use one name.
@@ -47,6 +49,7 @@ func (a *access) enforce(covering []*claim.Claim) {
 	if a.run.reservesNames() {
 		a.reserveForBaseHostOwner()
 		a.reserveForUnservedOwner(covering)
+		a.reserveForAwaitedOwner()
 		a.reserveForOwner()
 	}
 }
@@ -242,31 +245,35 @@ func (a *access) currentOwner(requests []request) *request {
 
 // publishedNamespaces returns the namespaces in the ownership records of a host's addresses, and of its other records.
 func (a *access) publishedNamespaces() (ofAddresses, ofOthers []string) {
-	if a.run.facts.Published == nil {
-		return nil, nil
-	}
-	for i := range a.run.policy.views {
-		v := &a.run.policy.views[i]
-		if !a.run.covers(v, a.name) {
-			continue
-		}
-		for _, ep := range a.run.facts.Published(v.name, a.name) {
-			if ep == nil {
-				continue
-			}
-			object, known := a.run.facts.objectOf(v.name, a.name, ep.RecordType, a.run.policy.ownSetID(ep))
-			ref, isValid := claim.ParseRef(object)
-			switch {
-			case !known || !isValid:
-				continue
-			case isAddressType(ep.RecordType):
-				ofAddresses = append(ofAddresses, ref.Namespace)
-			default:
-				ofOthers = append(ofOthers, ref.Namespace)
-			}
+	for record := range a.publishedRecords() {
+		if record.Type == addressTypes {
+			ofAddresses = append(ofAddresses, record.Object.Namespace)
+		} else {
+			ofOthers = append(ofOthers, record.Object.Namespace)
 		}
 	}
 	return ofAddresses, ofOthers
+}
+
+// publishedRecords returns the records of the name in all views whose ownership record names an object.
+func (a *access) publishedRecords() iter.Seq[*retention.Record] {
+	return func(yield func(*retention.Record) bool) {
+		for i := range a.run.policy.views {
+			v := &a.run.policy.views[i]
+			if a.run.facts.Published == nil || !a.run.covers(v, a.name) {
+				continue
+			}
+			for _, ep := range a.run.facts.Published(v.name, a.name) {
+				if ep == nil {
+					continue
+				}
+				record := a.run.retentionRecordOf(v.name, a.name, ep)
+				if record.HasOwnership && record.Object != (claim.Ref{}) && !yield(record) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func (a *access) markUncertain(why string) {

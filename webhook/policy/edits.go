@@ -114,13 +114,13 @@ func compileEdits(all []ruleedit.Dangling) (edits []danglingEdit) {
 	return edits
 }
 
-// matchFormer returns how certainly the former version of the rule matches a request. The result is at most maybe, because the edit
-// may be intended. A value that was removed from another list does not count, so a name can be made internal beside a typing error.
+// matchFormer returns how certainly the former version of the rule matches a request. A value that was removed from another list does not
+// count, so a name can be made internal beside a typing error.
 func (e *danglingEdit) matchFormer(req *request, host string, recs []rec) certainty {
 	if !canHave(req.claim.Kind, e.Field) {
 		return no // even a correct value would not select it: a Service has no ingress class, for example
 	}
-	return min(maybe, e.former.match(req, host, recs), e.remaining.match(req, host, recs))
+	return min(e.former.match(req, host, recs), e.remaining.match(req, host, recs))
 }
 
 // canHave reports whether any value of a field of Match or Filters could select an object of a kind.
@@ -137,7 +137,8 @@ func canHave(kind, field string) bool {
 	return true
 }
 
-// matchEdited is rule.match for the host. A rule with a dangling edit may also match the objects of its former version.
+// matchEdited is rule.match for the host. A rule with a dangling edit may also match the objects of its former version. In a local view,
+// it does match them, because a new replica has no records that it could hold.
 func (req *requestInView) matchEdited(edited *rule) certainty {
 	result := edited.match(req.request, req.host.name, req.recs)
 	for i := range req.host.run.danglingEdits {
@@ -146,6 +147,9 @@ func (req *requestInView) matchEdited(edited *rule) certainty {
 			continue
 		}
 		former := e.matchFormer(req.request, req.host.name, req.recs)
+		if !req.host.run.isLocal(req.view.name) {
+			former = min(former, maybe) // the edit may be intended
+		}
 		if former > result {
 			result = former
 			req.danglingEdit = e

@@ -26,6 +26,9 @@ const (
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	h := p.host.init(p.run, host, nil, nothingNoticed) // without endpoints from external-dns
 	v := p.run.viewFor(p.run.policy.view(view), host)
+	if h.plain != nil {
+		h = p.inView.init(h, p.run.policy.view(view)).host
+	}
 	req := requestInView{request: h.completeInactive(p.run.knownRequest(c, host)), host: h, view: v}
 	switch {
 	case req.state == retention.FilteredOut:

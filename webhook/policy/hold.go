@@ -77,13 +77,13 @@ func (hv *hostInView) objectAwaitingGateway() (reason string, found bool) {
 
 // findingFor returns whether a published endpoint of the host stays, with the verdict as it is now.
 func (p *publisher) findingFor(published *endpoint.Endpoint) retention.Finding {
-	return p.inView.review(p.inView.retentionRecordOf(published), p.verdict)
+	return p.inView.review(p.host.run.retentionRecordOf(p.view.name, p.host.name, published), p.verdict)
 }
 
-// retentionRecordOf converts a published endpoint of the host to the form in which package retention decides whether it stays.
-func (hv *hostInView) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
-	view, name, setID := hv.view.name, hv.host.name, hv.host.run.policy.ownSetID(published)
-	object, hasOwnership := hv.host.run.facts.objectOf(view, name, published.RecordType, setID)
+// retentionRecordOf converts a published endpoint to the form in which package retention decides whether it stays.
+func (r *run) retentionRecordOf(view, name string, published *endpoint.Endpoint) *retention.Record {
+	setID := r.policy.ownSetID(published)
+	object, hasOwnership := r.facts.objectOf(view, name, published.RecordType, setID)
 	return new(retention.NewRecord(view, name, published.RecordType, setID, published.Targets, object, hasOwnership))
 }
 
@@ -95,7 +95,7 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 	}
 	existing, err := p.existing(requested, ofType)
 	for _, published := range existing {
-		record := p.inView.retentionRecordOf(published)
+		record := p.host.run.retentionRecordOf(p.view.name, p.host.name, published)
 		req := p.inView.refusedRequestOf(record)
 		if req == nil {
 			continue

@@ -61,7 +61,7 @@ func (r *run) ownersOfSharedHosts() Holders {
 
 // mayBeContested reports whether both a namespace and another one may request a host.
 func (r *run) mayBeContested(host, namespace string) bool {
-	return r.facts.Claims != nil && (r.isContested(host, namespace) || len(whyUnreadable(r.facts.Claims)) > 0)
+	return r.facts.Claims != nil && (r.isContested(host, namespace) || r.awaitsHolderOf(host) || len(whyUnreadable(r.facts.Claims)) > 0)
 }
 
 // isContested reports whether both a namespace and another one request a host. The host above a wildcard counts like the wildcard.

@@ -16,6 +16,7 @@ type host struct {
 	noticed noticedAt
 
 	disregarded []string // annotations that are not read, to find out what the rules decide without them; set before init
+	plain       *host    // see withoutUnmetPlacements
 
 	reported   []rec          // one record for each endpoint that external-dns reports
 	recs       []rec          // the reported records, sorted and merged
@@ -45,6 +46,7 @@ func (h *host) init(r *run, name string, entries []entry, noticed noticedAt) *ho
 	}
 	h.recs = mergeRecs(append(h.recs, h.reported...))
 	h.gatherRequests(entries)
+	h.plain = h.withoutUnmetPlacements(entries)
 	return h
 }
 

@@ -42,6 +42,9 @@ const (
 
 // init builds a host in a view, and returns hv. Of the former one, it only keeps the memory.
 func (hv *hostInView) init(h *host, v *view) *hostInView {
+	if h.plain != nil && slices.ContainsFunc(hv.init(h.plain, v).requests, (*requestInView).staysInternal) {
+		return hv
+	}
 	v = h.run.viewFor(v, h.name)
 	*hv = hostInView{host: h, view: v, recs: h.recs, recMemory: hv.recMemory[:0], requestMemory: hv.requestMemory}
 	if slices.ContainsFunc(h.recs, func(rc rec) bool { return rc.view != allViews }) {
@@ -84,6 +87,7 @@ func (hv *hostInView) publish(into *part) (decided verdict, isDecided bool, err 
 	p := publisher{inView: hv, host: hv.host, view: hv.view, part: into, verdict: hv.decide()}
 	recs := hv.recsWithPlaceholders(&p.verdict)
 	isDecided, err = p.publish(recs)
+	hv.noteFormerRule(&p.verdict)
 	return p.verdict, isDecided, err
 }
 

@@ -68,7 +68,7 @@ func (h *host) warnIfInNoView(entries []entry, decisions []Decision) {
 	if causes := slices.DeleteFunc(slices.Clone(names), isNotEnough); len(causes) > 0 {
 		names = causes
 	}
-	warning := h.describePlacements(names) + " leaves the name in no view" + whyExcluded(decisions)
+	warning := h.inNoViewWarning(names, decisions)
 	for _, d := range publishing {
 		if d.Detail == nil {
 			d.Detail = &Detail{}
@@ -91,6 +91,10 @@ func (h *host) publishedWithout(annotations []string, entries []entry, decisions
 		}
 	}
 	return publishing
+}
+
+func (h *host) inNoViewWarning(annotations []string, decisions []Decision) string {
+	return h.describePlacements(annotations) + " leaves the name in no view" + whyExcluded(decisions)
 }
 
 // describePlacements returns the annotations with these names, such as `webhook-view "public" of ingress/shop/wiki`.

@@ -15,6 +15,9 @@ func inNoViewWarnings(r policy.Result) string {
 		if d.Detail != nil && d.Detail.InNoView != "" {
 			all = append(all, d.View+": "+d.Detail.InNoView)
 		}
+		if d.Detail != nil && len(d.Detail.Ignored) > 0 {
+			all = append(all, d.View+" ignores: "+strings.Join(d.Detail.Ignored, "; "))
+		}
 	}
 	return strings.Join(all, "\n")
 }
@@ -29,15 +32,19 @@ func TestAnAnnotationThatLeavesANameInNoViewIsAWarning(t *testing.T) {
 	}{
 		{
 			"the rules of the view drop the object", "nginx-internal", "www.example.org", []string{view, "public"},
-			`internal: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
+			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
 		},
 		{
-			"only the cause is named", "nginx-internal", "www.example.org", []string{view, "public", target, "hub"},
+			"only the cause is ignored", "nginx-internal", "www.example.org", []string{view, "public", target, "10.0.0.7"},
+			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
+		},
+		{
+			"a public answer is not kept", "nginx-internal", "www.example.org", []string{view, "public", target, "hub"},
 			`internal: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
 		},
 		{
 			"the view lacks the zone", "nginx", "www.corp.example", []string{view, "public"},
-			`internal: webhook-view "public" of ingress/a/www leaves the name in no view`,
+			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view`,
 		},
 		{
 			"no view allows the target", "nginx", "www.example.net", []string{target, "10.0.0.1"},

@@ -9,7 +9,8 @@ import (
 )
 
 // Each replica has its own copy of a local view, and a new replica begins with an empty one. They only give the same answers if the rules
-// ignore what that copy has, and what the process remembers. The existing records only stand in for objects that cannot be read.
+// ignore what that copy has, and what the process remembers. The existing records only stand in for objects that cannot be read,
+// and for a target that a dangling edit has replaced.
 
 func (r *run) isLocal(view string) bool { return r.facts.Local != nil && r.facts.Local(view) }
 
@@ -18,7 +19,21 @@ func (h *host) isStateless(v *view) bool {
 	if !h.run.isLocal(v.name) || h.holdReason != "" || h.run.facts.Interrupted != "" {
 		return false
 	}
-	return !slices.ContainsFunc(h.requests, func(req request) bool { return h.isUnread(&req) })
+	lacksFormerTarget := func(e danglingEdit) bool { return e.IsOfTarget() && e.Rule.View == v.name }
+	isUnread := func(req request) bool { return h.isUnread(&req) }
+	return !slices.ContainsFunc(h.run.danglingEdits, lacksFormerTarget) && !slices.ContainsFunc(h.requests, isUnread)
+}
+
+// noteFormerRule makes a name of a local view count as held, if the former version of an edited rule has decided about it.
+func (hv *hostInView) noteFormerRule(decided *verdict) {
+	if len(hv.host.run.danglingEdits) == 0 || !hv.host.run.isLocal(hv.view.name) || decided.holds != holdsNothing {
+		return
+	}
+	for _, req := range hv.requests {
+		if req.danglingEdit != nil && !req.refused {
+			decided.holds, decided.isSuspicious, decided.reason = holdsRecords, true, req.unknownReason()
+		}
+	}
 }
 
 // isUnread reports whether the webhook or external-dns has not read the current version of an object, or of one that it depends on.

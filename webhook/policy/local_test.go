@@ -24,7 +24,7 @@ func TestLocalViewOnlyKeepsRecordsOfUnreadObjects(t *testing.T) {
 		want    []string // a shared view keeps 10.0.0.1 in all cases
 	}{
 		"paused":          {objects(annotated(pay(), prefix+"webhook-pause", "incident")), []string{"10.0.0.2"}},
-		"misspelled view": {objects(annotated(pay(), prefix+"webhook-view", "nosuch")), nil},
+		"misspelled view": {objects(annotated(pay(), prefix+"webhook-view", "nosuch")), []string{"10.0.0.2"}},
 		"not read yet":    {objects(), []string{"10.0.0.1"}},
 		"forbidden":       {objects().deny("ingress", "forbidden"), []string{"10.0.0.1"}},
 	} {

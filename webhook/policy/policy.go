@@ -171,6 +171,8 @@ type Facts struct {
 	Local func(view string) bool
 	// Holders is the last result of Parts.Holders, of this replica or of the leader.
 	Holders Holders
+	// RestoreEnds is until when the objects of existing records may still be restored. It is zero afterwards.
+	RestoreEnds time.Time
 	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.
 	Interrupted string
 	// Dangling is the result of Policy.Edits. The names that these edits would change are held.

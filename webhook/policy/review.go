@@ -41,6 +41,7 @@ func (hv *hostInView) review(record *retention.Record, decided verdict) retentio
 func (rv *review) finding() retention.Finding {
 	rv.record.Interrupted = rv.host.run.facts.Interrupted
 	rv.record.GivenUpAt = rv.host.run.gaveUpAt(rv.record.Object.Kind, rv.record)
+	rv.record.AwaitedUntil = rv.host.run.awaitedUntil(rv.record)
 	rv.record.Unrequested = "neither external-dns nor a known object requests it"
 	if rv.host.run.facts.Claims == nil {
 		rv.record.Unrequested = "external-dns no longer requests it"

@@ -43,7 +43,7 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 // drops returns whether the annotation webhook-view drops the object, and which drop rules match it, including those that are not reached.
 func (req *requestInView) drops() retention.Drops {
 	drops := retention.Drops{Conditions: req.view}
-	bit := uint64(1)
+	bit := retention.ByAnnotation
 	switch {
 	case req.overrides.whyViewsUnknown != "" || req.isUnreadable():
 	case req.withOverrides(outcome{action: Keep}).action == Drop:
@@ -118,7 +118,7 @@ func (req *requestInView) possibleOutcomes(buffer []outcome) []outcome {
 
 	// Unknown permissions or annotations may keep the object out of the view, whatever the rules say. An edited target would, too, but
 	// that may not be intended.
-	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || req.hasUnknownOverrides() || req.hasEditedTarget(&out[0])
+	isInDoubt := req.whyUncertain != "" || req.hasUnknownViews(&out[0]) || req.hasUnknownOverrides() || req.hasEditedTarget(&out[0])
 	if isInDoubt && slices.ContainsFunc(out, func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}

@@ -128,6 +128,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	outdatedHosts := a.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	a.addresses.noteSynchronization(claims)
 
+	a.facts.restore.begin(began)
 	known := a.facts.of(claims, snapshot)
 	a.edits.accept(ctx, known)
 	in.add(a.rules.ListedEndpoints(known.Covers))
@@ -143,6 +144,9 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	})
 	if err != nil {
 		return err
+	}
+	if !known.RestoreEnds.IsZero() && call.showsAllObjects(kept) {
+		a.facts.restore.end(began)
 	}
 	a.sharing.store(call.policies, kept.reviewed, snapshot)
 	respond(kept.endpoints)

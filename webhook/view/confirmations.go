@@ -156,10 +156,10 @@ func (k *knowledge) isHeld(n NameInView) bool {
 	return isDecided && d.action == policy.Hold
 }
 
-// isUndecided reports whether a name is held for lack of information.
+// isUndecided reports whether a name is paused, or held for lack of information.
 func (k *knowledge) isUndecided(n NameInView) bool {
 	d := k.decisions[k.hostHash(n.View, n.Host)]
-	return k.isHeld(n) && !d.isSuspicious && !d.isPaused
+	return k.isHeld(n) && !d.isSuspicious
 }
 
 // isInUnusedZone reports whether a name is in a zone that the last synchronization has left out, or the next one will, for example because

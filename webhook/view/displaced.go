@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -34,7 +35,8 @@ func (r *retainer) keepInPlaceOf(
 
 	r.review(ctx, candidates, a)
 	for i, candidate := range candidates {
-		if cause := candidate.Finding().Cause; cause != retention.ExcludedByRule && cause != retention.NoObjectLeft {
+		isLeftToItsDelay := []retention.Cause{retention.ExcludedByRule, retention.NoObjectLeft, retention.ObjectIncomplete}
+		if !slices.Contains(isLeftToItsDelay, candidate.Finding().Cause) {
 			kept = r.appendKept(kept, candidate.View, reasons[i].object, candidate.Remaining())
 			reasons[i].keepsPublished = true
 		}

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -66,6 +65,12 @@ func (p *Provider) RestoreEdits(stored Edits) {
 	p.deletions.RestoreRevertible(stored.Records)
 }
 
+// FollowEdits gives a standby replica the earlier rules of the leader.
+func (p *Provider) FollowEdits(ofLeader Edits) {
+	_, dangling := p.ruleEdits.get()
+	p.ruleEdits.set(ofLeader.Rules, dangling)
+}
+
 // DanglingEdits finds the edits that are dangling now. It does not rely on the last synchronization, which may have had other rules.
 func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
 	return p.facts.of(claims, nil).Dangling
@@ -80,20 +85,12 @@ type editMonitor struct {
 	log       *slog.Logger
 	warn      func(ctx context.Context, reason, message string) // see Config.Warn
 	save      func(ctx context.Context)                         // see Config.Save
-
-	applied atomic.Pointer[appliedEdits] // nil if there are none
-}
-
-// appliedEdits are dangling edits of local views. They need no confirmation, so they only count as problems for a while.
-type appliedEdits struct {
-	problems []problem.Problem
-	until    time.Time
 }
 
 // find returns the edits that are dangling now, and hold names.
 func (m *editMonitor) find(facts policy.Facts) []ruleedit.Dangling {
 	dangling, _ := m.compare(facts)
-	return slices.DeleteFunc(dangling, func(d ruleedit.Dangling) bool { return facts.Local(d.Rule.View) })
+	return dangling
 }
 
 // compare returns the dangling edits, and the memory for the next comparison. It stores nothing.
@@ -113,17 +110,6 @@ func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 	alreadyWarned := m.problems()
 	dangling, nextMemory := m.compare(facts)
 	m.earlier.set(nextMemory, dangling)
-	var applied []problem.Problem
-	for _, d := range dangling {
-		if facts.Local(d.Rule.View) { // it holds no name that a user could confirm
-			m.earlier.accept(d)
-			message := d.Problem() + ". The name server in the pod applies the edit at once, so revert it if names are missing"
-			applied = append(applied, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: message})
-		}
-	}
-	if len(applied) > 0 {
-		m.applied.Store(&appliedEdits{applied, time.Now().Add(time.Minute)})
-	}
 	for _, p := range m.problems() {
 		if slices.Contains(alreadyWarned, p) {
 			continue
@@ -154,9 +140,6 @@ func (m *editMonitor) problems() (all []problem.Problem) {
 	_, dangling := m.earlier.get()
 	for _, d := range dangling {
 		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: d.String()})
-	}
-	if applied := m.applied.Load(); applied != nil && time.Now().Before(applied.until) {
-		all = append(all, applied.problems...)
 	}
 	return slices.Compact(all)
 }

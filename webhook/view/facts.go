@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -19,6 +20,7 @@ type factSource struct {
 	edits     *editMonitor
 	confirmed *confirmations
 	holders   *holders
+	restore   *restore
 	deletions *deletion.Tracker
 }
 
@@ -49,6 +51,9 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 	facts := policy.Facts{
 		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
 		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Holders: f.holders.get(), Interrupted: f.interruption(),
+	}
+	if c.AwaitsRestore && c.DeleteAfter > 0 {
+		facts.RestoreEnds = f.restore.endsAfter(time.Now())
 	}
 	if c.LastDefaultClass != nil {
 		facts.LastDefaultClass = c.LastDefaultClass()

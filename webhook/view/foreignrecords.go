@@ -10,10 +10,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// besideSuffix ends the set identifier of an address that external-dns is to create beside a record of another program, such as SPF.
+// besideSuffix ends the set identifier of a record that external-dns is to create beside a record of another program, such as SPF.
 //
 // external-dns plans all records with the same name and set identifier together, and creates none if it does not own one of them whose type
-// it manages. With the suffix, it plans the address on its own. Apply removes the suffix, so it is never stored. external-dns still
+// it manages. With the suffix, it plans the record on its own. Apply removes the suffix, so it is never stored. external-dns still
 // receives the other record, and therefore neither creates nor changes one of that type.
 const besideSuffix = "~spokedns-beside"
 
@@ -23,10 +23,10 @@ var errReservedSetID = errors.New("set identifiers that end with " + besideSuffi
 type neighborhood int
 
 const (
-	unobstructed   neighborhood = iota // the record exists, or its name has no record of another program
-	firstAddress                       // an address that can coexist with those records, and the name has no address yet
-	furtherAddress                     // an address that can coexist with those records, and joins or replaces an address of ours
-	obstructed                         // external-dns does not create the record, if it manages the type of the other record
+	unobstructed     neighborhood = iota // the record exists, or its name has no record of another program
+	compatibleRecord                     // the record can coexist with those records, and replaces nothing
+	furtherAddress                       // an address that can coexist with those records, and joins or replaces an address of ours
+	obstructed                           // external-dns does not create the record, if it manages the type of the other record
 )
 
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
@@ -58,24 +58,27 @@ func (c *comparer) neighborhoodOf(v *zones.View, k backend.Key) (neighborhood, *
 		return obstructed, obstacle
 	case compatible == nil:
 		return unobstructed, nil
-	case hasOwnAddress:
+	case hasOwnAddress && zones.IsAddressOrCNAME(k.Type):
 		return furtherAddress, compatible
 	}
-	return firstAddress, compatible
+	return compatibleRecord, compatible
 }
 
-// mayJoin reports whether a record of a type may be created beside a record of another program. Only addresses may, and only if the other
-// record does not determine the addresses of the name.
+// mayJoin reports whether a record of a type may be created beside a record of another program. They conflict if one of them must be alone
+// at its name, or if both determine the addresses of the name.
 func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
-	isAddress := typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA
-	isDelegation := foreign.Type == endpoint.RecordTypeNS && foreign.Name != zone
-	return isAddress && !isDelegation && !zones.IsAddressOrCNAME(foreign.Type)
+	mustBeAlone := func(typ string) bool {
+		isDelegation := typ == endpoint.RecordTypeNS && foreign.Name != zone
+		return isDelegation || typ == endpoint.RecordTypeCNAME
+	}
+	areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(foreign.Type)
+	return !mustBeAlone(typ) && !mustBeAlone(foreign.Type) && !areAddresses
 }
 
-// separateFromForeign adds besideSuffix to the addresses that external-dns would not create otherwise.
+// separateFromForeign adds besideSuffix to the records that external-dns would not create otherwise.
 func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) {
 	for _, e := range out {
-		if a.snapshot.MayHaveNonAddress(e.DNSName) {
+		if !zones.IsAddressOrCNAME(e.RecordType) || a.snapshot.MayHaveNonAddress(e.DNSName) {
 			a.addSuffixIfNeeded(e)
 		}
 	}
@@ -86,7 +89,7 @@ func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 	situation, _ := a.comparer.neighborhoodOf(v, key)
 	switch situation {
-	case firstAddress:
+	case compatibleRecord:
 		// external-dns first gets one synchronization to create the record without the suffix, which works in most installations.
 		// The suffix has a risk: if external-dns has a registry outside the zone, unknown to the webhook, that registry would store it.
 		if a.deletions.WasDesired(deletion.KeyOf(v, key)) {

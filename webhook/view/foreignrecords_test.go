@@ -120,7 +120,7 @@ func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
 	for foreign, objects := range map[string][]object{
 		"AAAA 2001:db8::f":        {ipv4},
 		"A 198.51.100.1":          {ipv6},
-		"A 198.51.100.2":          {shopOf("a", "MX", "10 mx.example.net")},
+		"CNAME mail.example.net":  {shopOf("a", "MX", "10 mx.example.net")},
 		"CNAME other.example.net": {ipv4, ipv6},
 		"NS ns.example.net":       {ipv4},
 		"TXT v=spf1 -all":         {shopOf("a", "CNAME", "lb.example.net")},
@@ -132,6 +132,23 @@ func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
 			dns.settle(t)
 			dns.checkShopRecords(t, foreign)
 			dns.checkShopState(t, view.LeftAlone)
+		})
+	}
+}
+
+func TestARecordIsCreatedBesideAForeignOneThatDoesNotConflict(t *testing.T) {
+	for _, foreign := range []string{"A 198.51.100.2", "TXT site-verification=abc"} {
+		onBothPaths(t, foreign, func(t *testing.T, readsOwnership bool) {
+			dns := withForeignShop(t, one(), foreign)
+			dns.readsOwnership = readsOwnership
+			for _, value := range []string{"10 mx.example.net", "20 other.example.net"} {
+				dns.setObjects([]object{shopOf("a", "MX", value)})
+				dns.settle(t)
+				dns.checkShopRecords(t, foreign, "MX "+value)
+			}
+			dns.setObjects(nil)
+			dns.settle(t)
+			dns.checkShopRecords(t, foreign)
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // viewScope is the set of views that an Apply changes.
@@ -62,4 +63,19 @@ func (p *Provider) Published() error {
 		}
 	}
 	return p.synchronization.LocalFailure(time.Now())
+}
+
+// LacksHeldNames returns an error if a new replica lacks names in its local views that the leader may still have: the former rules decide
+// about the names of a mistyped condition, but not about those of a mistyped filter or target.
+func (p *Provider) LacksHeldNames() error {
+	_, dangling := p.ruleEdits.get()
+	for _, edit := range dangling {
+		isEmptied := func(v *zones.View) bool {
+			return v.Local && (edit.IsOfFilters() || edit.IsOfTarget() && edit.Rule.View == v.Name)
+		}
+		if slices.ContainsFunc(p.zones.Views.All, isEmptied) {
+			return fmt.Errorf("%s, so this replica does not replace the leader: correct the value, or delete the leader's pod", edit.Problem())
+		}
+	}
+	return nil
 }

@@ -150,7 +150,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 
 	// The requested record replaces nothing, but a record of another program may keep external-dns from creating it.
 	found, foreign := c.neighborhoodOf(v, key)
-	isMissingBesideForeign := found == obstructed || found == firstAddress
+	isMissingBesideForeign := found == obstructed || found == compatibleRecord
 	if !isMissingBesideForeign {
 		return d, false
 	}
@@ -229,7 +229,7 @@ func (o *ownershipMismatches) storeDifferences(differences []difference) (ignore
 		m.requested = append(m.requested, d.requestedType)
 		o.differing[host] = m
 
-		willBeCreated := d.neighborhood == firstAddress // separateFromForeign makes external-dns create such an address
+		willBeCreated := d.neighborhood == compatibleRecord // separateFromForeign makes external-dns create such a record
 		if hasEarlierDifference || willBeCreated {
 			continue
 		}

@@ -73,7 +73,9 @@ func (p *Provider) connectWriting() {
 	p.edits = &editMonitor{
 		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, warn: c.Warn, save: c.Save,
 	}
-	p.facts = &factSource{config: c, views: views, edits: p.edits, confirmed: &p.confirmed, holders: &p.holders, deletions: p.deletions}
+	p.facts = &factSource{
+		config: c, views: views, edits: p.edits, confirmed: &p.confirmed, holders: &p.holders, restore: &p.restore, deletions: p.deletions,
+	}
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
 		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
@@ -124,8 +126,9 @@ func (p *Provider) connectBackground() {
 		zones: p.zones, gate: p.gate, rules: c.Policy, facts: p.facts, addresses: &p.addresses, deletions: p.deletions,
 		claims: c.Claims, changes: c.Changes, failsOver: c.Moves != nil,
 	}
+	watched := &standIn{rules: c.Policy, facts: p.facts, sharing: p.adjuster.sharing, addresses: &p.addresses}
 	p.sharedNames = &clusters.SharedNames{
-		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: p.monitors, Objects: p.retainer,
+		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: p.monitors, Objects: p.retainer, StandIn: watched.PoliciesIn,
 		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
 	}
 }

@@ -66,6 +66,13 @@ func (a *addressTracker) noteSynchronization(facts claim.Facts) {
 	}
 }
 
+// lastSynchronized returns the objects of the last synchronization, or nil.
+func (a *addressTracker) lastSynchronized() claim.Facts {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.synchronized
+}
+
 // sameClass reports whether an object's IngressClass or GatewayClasses for a host are the same as in the last synchronization. If they have
 // changed, another external-dns may publish the host.
 func (a *addressTracker) sameClass(current *claim.Claim, host string) bool {
@@ -232,18 +239,12 @@ func sameAddressKind(from, to []string) bool {
 	return len(kinds(from)) > 0 && slices.Equal(kinds(from), kinds(to))
 }
 
-func recordTypeOf(addr netip.Addr) string {
-	if addr.Is4() {
-		return endpoint.RecordTypeA
-	}
-	return endpoint.RecordTypeAAAA
-}
-
+// endpointsFor returns the endpoints that external-dns creates for the targets of an object.
 func endpointsFor(ref claim.Ref, host string, targets []string) (eps []*endpoint.Endpoint) {
-	for _, typ := range []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA} {
+	for _, typ := range []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
 		var ofType []string
 		for _, t := range targets {
-			if recordTypeOf(netip.MustParseAddr(t)) == typ {
+			if endpoint.SuitableType(t) == typ {
 				ofType = append(ofType, t)
 			}
 		}

@@ -25,6 +25,7 @@ type lasting struct {
 	ruleEdits          ruleEdits
 	confirmed          confirmations
 	holders            holders
+	restore            restore
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory
 	hasSeenOtherOwners atomic.Bool

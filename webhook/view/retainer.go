@@ -77,7 +77,7 @@ func (a *adjusted) heldNames() (byEdit, undecided map[deletion.Key]bool) {
 		case d.Detail == nil:
 		case d.Detail.Suspicious:
 			byEdit[deletion.Key{View: d.View, Name: d.Host}] = true
-		case d.Action == policy.Hold && !d.Detail.Paused:
+		case d.Action == policy.Hold:
 			undecided[deletion.Key{View: d.View, Name: d.Host}] = true
 		}
 	}

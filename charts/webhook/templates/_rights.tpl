@@ -160,8 +160,8 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- if $read }}
 - {apiGroups: [""], resources: [events], verbs: [create]}
 {{- end }}
-{{- /* With heartbeat: false, the webhook needs the identity to remove its heartbeats. */}}
-{{- if hasKey (.Values.config | default dict) "heartbeat" }}
+{{- /* Even with heartbeat: false, the webhook needs the identity to remove its heartbeats. */}}
+{{- if eq .Values.externalDNS.registry "txt" }}
 # The identity of the cluster, for heartbeats.
 - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
 {{- end }}

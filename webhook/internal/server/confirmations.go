@@ -63,11 +63,7 @@ func (s *Server) applyConfirmations(ctx context.Context, p *view.Provider) (foun
 	if err != nil {
 		return false, err
 	}
-	var names []confirmation.Name
-	for _, c := range all {
-		names = append(names, c.Names()...)
-	}
-	open := p.UseConfirmations(names)
+	open := p.UseConfirmations(namesOf(all))
 	if len(all) == 0 {
 		return false, nil
 	}
@@ -80,6 +76,13 @@ func (s *Server) applyConfirmations(ctx context.Context, p *view.Provider) (foun
 		}
 	}
 	return true, nil
+}
+
+func namesOf(all []confirmation.Confirmation) (names []confirmation.Name) {
+	for _, c := range all {
+		names = append(names, c.Names()...)
+	}
+	return names
 }
 
 func (s *Server) reportConfirmation(ctx context.Context, c confirmation.Confirmation) {

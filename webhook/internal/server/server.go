@@ -192,7 +192,13 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
 	s.readyz.hasPeers = f.Server.Lease != "" && !f.Server.SingleReplica
-	s.readyz.published = func() error { return s.Current().Provider().Published() }
+	s.readyz.published = func() error {
+		p := s.Current().Provider()
+		if s.leadership.election != nil && s.leadership.leaderAddress() != "" {
+			return errors.Join(p.Published(), p.LacksHeldNames())
+		}
+		return p.Published()
+	}
 
 	return func() {
 		s.saveState(context.WithoutCancel(ctx))
@@ -322,7 +328,8 @@ func (s *Server) newProvider(
 	} else {
 		c.DryRun = f.DryRun
 		c.SynchronizesOnce = s.isCommand
-		c.Heartbeat = f.Heartbeat
+		c.AwaitsRestore = true
+		c.Heartbeat = f.WritesHeartbeat()
 		c.Version = s.invocation.ProgramVersion
 		c.Cluster = s.ClusterID
 		c.Save = s.saveState

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -32,6 +33,21 @@ type savedState struct {
 	Holders   policy.Holders               `json:"holders,omitempty"`
 	Silences  []view.Silence               `json:"silentClusters,omitempty"`
 	Events    events.Open                  `json:"openEvents,omitempty"`
+	Restore   savedRestore                 `json:"restore,omitzero"`
+}
+
+// savedRestore is until when an installation waits for the objects of a restore. A Lease from a backup has another UID, so the wait then
+// begins again.
+type savedRestore struct {
+	Lease types.UID `json:"lease"`
+	Ends  time.Time `json:"ends"`
+}
+
+// resumeRestore continues the wait for a restore, if it was stored in this very Lease.
+func (s *Server) resumeRestore(p *view.Provider, stored savedRestore) {
+	if s.state.Lease != nil && stored.Lease == s.state.UID() {
+		p.ResumeRestore(stored.Ends)
+	}
 }
 
 const (
@@ -109,6 +125,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 		p.RestoreCreated(before.Created)
 		p.RestoreHolders(before.Holders)
 		p.RestoreSilences(before.Silences)
+		s.resumeRestore(p, before.Restore)
 	}
 }
 
@@ -193,6 +210,9 @@ func (s *Server) saveState(ctx context.Context) {
 		Holders: p.Holders(), Silences: p.Silences(),
 	}
 	s.mu.Unlock()
+	if ends := p.RestoreEnds(); !ends.IsZero() {
+		current.Restore = savedRestore{s.state.UID(), ends.UTC()}
+	}
 	if open := s.openEvents.Load(); open != nil {
 		current.Events = *open
 	}
@@ -248,7 +268,7 @@ func (s *Server) readStateOnStandby(ctx context.Context) {
 // succeeded.
 func (s *Server) followLeader(ctx context.Context) error {
 	isFirst := !s.state.isFollowed.Load()
-	if s.state.Lease == nil || !isFirst && !s.Configuration().Names.AreExclusive() {
+	if s.state.Lease == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())
@@ -259,9 +279,27 @@ func (s *Server) followLeader(ctx context.Context) error {
 	}
 	var state savedState
 	_ = json.Unmarshal([]byte(text), &state) // the leader reports a state that it cannot read
-	s.Current().Provider().RestoreHolders(state.Holders)
+	p := s.Current().Provider()
+	p.RestoreHolders(state.Holders)
+	s.resumeRestore(p, state.Restore)
+	if text != "" {
+		s.followEdits(ctx, p, state.Edits)
+	}
 	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
 		s.targets.Resume(state.Targets)
 	}
 	return nil
+}
+
+// followEdits makes a standby replica doubt the same edits as the leader, for the same names.
+func (s *Server) followEdits(ctx context.Context, p *view.Provider, ofLeader view.Edits) {
+	s.mu.Lock()
+	s.keepFields(s.kept.file, s.kept.rules, ofLeader.Rules)
+	s.mu.Unlock()
+	p.FollowEdits(ofLeader)
+	if s.confirmations != nil && p.MayNeedConfirmation() {
+		if all, err := s.confirmations.Read(ctx); err == nil { // the leader reports the error, and removes the used ones
+			p.UseConfirmations(namesOf(all))
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
@@ -28,6 +29,7 @@ type apiServer struct {
 	faults    map[fault]bool
 	watches   map[*http.Request]context.CancelFunc
 	leases    map[string]coordination.Lease
+	lastUID   int
 	discovery map[string]cachedResponse // by path: the webhook repeats these requests every five seconds
 
 	onWarning func(event string) // gets each Event of the type Warning; it can be nil
@@ -69,6 +71,21 @@ func (s *apiServer) deleteLeases() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.leases)
+}
+
+// restoreLeases replaces the Leases by their copies from a backup, which have new UIDs.
+func (s *apiServer) restoreLeases() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, lease := range s.leases {
+		lease.UID = s.newUID()
+		s.leases[name] = lease
+	}
+}
+
+func (s *apiServer) newUID() types.UID {
+	s.lastUID++
+	return types.UID(strconv.Itoa(s.lastUID))
 }
 
 // resourceOf returns the path prefix of a kind's API group, and the kind's plural name.
@@ -198,6 +215,9 @@ func (s *apiServer) lease(r *http.Request) *http.Response {
 		version, _ := strconv.Atoi(stored.ResourceVersion) // 0 for a new Lease
 		lease.APIVersion, lease.Kind = "coordination.k8s.io/v1", "Lease"
 		lease.ResourceVersion = strconv.Itoa(version + 1)
+		if lease.UID = stored.UID; !exists {
+			lease.UID = s.newUID()
+		}
 		s.leases[lease.Name] = lease
 	}
 	return respond(r, http.StatusOK, must(json.Marshal(lease)))

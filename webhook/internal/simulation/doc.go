@@ -5,7 +5,7 @@
 // simulated time. The rules are not implemented a second time: the expected records follow from the settled state, which is what a new
 // webhook publishes in empty zones. The files fleet*_test.go have a second kind of history, with several clusters on the same zones. The
 // files intent*_test.go have a third, in which nothing fails, and each change has to arrive in time. The files pods*_test.go compare the
-// local name servers of several pods.
+// local name servers of several pods. The files slips*_test.go have many names, default settings, and mistakes, restores and copies.
 //
 //	go test ./webhook/internal/simulation                              the histories of make test FULL=1
 //	go test ./webhook/internal/simulation -first=5000 -histories=100   the histories of other seeds

@@ -76,7 +76,7 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 	if c.LowLimit {
 		f.Rails.MaxDeleteMin = 1
 	}
-	f.Heartbeat = c.Heartbeat
+	f.Heartbeat = &c.Heartbeat
 	return f
 }
 

@@ -193,7 +193,7 @@ func (f fault) String() string { return strings.TrimSpace(string(f.Kind) + " " +
 // world is the state of everything but the webhook and the zones, between two steps. It is immutable.
 type world struct {
 	config    configuration
-	identity  string              // the UID of namespace kube-system; "": it does not exist
+	identity  string              // the UID of namespace kube-system; "" stands for that of the first cluster
 	objects   []object            // the oldest first
 	created   map[string]int      // the minute in which each object was created, by its name
 	addresses map[string][]string // by the name of a Gateway, a load balancer or the site

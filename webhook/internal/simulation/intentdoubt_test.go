@@ -1,6 +1,9 @@
 package simulation
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // The functions in this file decide which removals may need a confirmation, and which must. They only use the history and the zones,
 // and never ask the webhook. The caller must hold mu.
@@ -18,17 +21,21 @@ func (h *intentHistory) exceedsShare(removed, existing int) bool {
 }
 
 // allowConfirmations marks the removals in a view that the last step has made doubtful. Removals count together while their delays
-// overlap, or if they begin within a minute. Those that are overdue or confirmed were blocked earlier, and do not count against later ones.
+// overlap, or if each begins within a minute of another. Those that are overdue or confirmed were blocked earlier, and do not count against
+// later ones.
 func (r *intentRun) allowConfirmations(server int) {
 	var current []*expectation
 	var removed, unreported, staying, hiddenNames int
-	continuesEvent := false
+	continuesEvent, eventBegan := false, r.noteEvent(server)
 	for _, e := range r.expectationsOn(server) {
 		rrsets := len(r.recordsInZone(e.name))
 		isConfirmed := e.confirmedAt > 0
 		mayBeUnread := isConfirmed && r.elapsed() < max(e.confirmedAt, r.readyAt)+confirmationPoll
-		if wasJustDeleted := rrsets == 0 && !isConfirmed && r.elapsed() < e.setAt+r.reactionTime()+eventTime; wasJustDeleted {
+		if wasJustDeleted := rrsets == 0 && !isConfirmed && e.setAt >= eventBegan; wasJustDeleted {
 			removed += e.deleted
+			if e.wasHidden {
+				hiddenNames += e.deleted
+			}
 			continue
 		}
 		switch {
@@ -46,7 +53,7 @@ func (r *intentRun) allowConfirmations(server int) {
 			if e.delay >= filterDelay {
 				unreported += rrsets
 			}
-			if e.reason == isMadeHidden && e.step == r.step {
+			if e.reason == isMadeHidden && (e.step == r.step || e.setAt >= eventBegan) {
 				hiddenNames++
 			}
 		}
@@ -57,13 +64,30 @@ func (r *intentRun) allowConfirmations(server int) {
 		switch e.reason {
 		case isMistakenOut:
 			e.mayBeBlocked = true
-		case isMadeHidden: // A step that makes a single name internal never needs a confirmation.
+		case isMadeHidden: // The first name of an event that is made internal never needs a confirmation.
 			e.mayBeBlocked = e.mayBeBlocked || exceeds && hiddenNames > 1 && e.step == r.step
 		default: // rails.maxDeleteMin does not apply to objects that are filtered out.
 			isTooManyFiltered := e.delay >= filterDelay && r.intents.exceedsShare(unreported, unreported+staying)
 			e.mayBeBlocked = e.mayBeBlocked || exceeds || continuesEvent || isTooManyFiltered
 		}
 	}
+}
+
+// noteEvent returns since when the removals in a view have followed each other within a minute.
+func (r *intentRun) noteEvent(server int) (began time.Duration) {
+	event := &r.events[server]
+	for _, e := range r.expectationsOn(server) {
+		if e.isRemoval() && (e.deleted > 0 || r.isPending(e)) && e.setAt < r.elapsed() {
+			event.lastAt = max(event.lastAt, e.setAt)
+		}
+	}
+	if r.elapsed() >= event.lastAt+r.reactionTime()+eventTime {
+		event.began = r.elapsed()
+	}
+	if slices.ContainsFunc(r.expectationsOn(server), func(e *expectation) bool { return e.isRemoval() && e.setAt >= r.elapsed() }) {
+		event.lastAt = max(r.elapsed(), r.readyAt)
+	}
+	return event.began
 }
 
 // requireConfirmations marks the removals in a view that certainly need a confirmation: those of the first wrong edit, and those of

@@ -31,7 +31,8 @@ type expectation struct {
 	isFrozen     bool     // the name was paused while no change of it was under way
 
 	setAt       time.Duration // from when a leader can see the goal
-	deleted     int           // how many RRsets have been deleted for the goal, unless it is an exclusion
+	deleted     int           // how many RRsets have been deleted for the goal
+	wasHidden   bool          // they were deleted because the name is internal
 	notBefore   time.Duration // the name keeps its records until then, even if its removal is confirmed
 	due         time.Duration // the name has reached its goal by then, unless it awaits a confirmation
 	countsUntil time.Duration // until then, the removal counts towards the limit together with later ones
@@ -103,7 +104,7 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	e.isFrozen = next.reason == isPaused && (e.wasPublished || before.mustStay != "")
 	e.setAt, e.countsUntil = max(r.elapsed(), r.readyAt), e.due+eventTime
 	if staysDeleted := len(existing) == 0 && next.reason != isRequested && before.confirmedAt == 0; staysDeleted && before.deleted > 0 {
-		e.deleted, e.setAt = before.deleted, before.setAt // the deletion counts for its minute, whatever becomes of the object
+		e.deleted, e.wasHidden, e.setAt = before.deleted, before.wasHidden, before.setAt // the deletion counts, whatever becomes of the object
 	}
 	if e.wasPublished && next.reason == isGone {
 		e.notBefore = r.elapsed() + next.delay
@@ -111,9 +112,9 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	if wasAllowed := before.isRemoval() && before.mustStay == "" && r.elapsed() >= before.notBefore; wasAllowed {
 		e.sentUntil = r.elapsed() + 2*r.Installation.Latency // before Adjust and before Apply
 	}
-	// A blocked removal stays blocked if only its reason changes, unless the step makes the name internal.
+	// A blocked removal stays blocked if only its reason changes or it is paused, unless the step makes the name internal.
 	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action == makeInternal
-	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && (!isMadeInternal || r.mayStayExcluded(e.host))
+	e.mayBeBlocked = before.mayBeBlocked && (next.isRemoval() || next.reason == isPaused) && (!isMadeInternal || r.mayStayExcluded(e.host))
 	if next == before.goal {
 		e.step = before.step
 	}
@@ -190,8 +191,8 @@ func (r *intentRun) checkListing(namespace string, listed, chosen []name) {
 
 // checkWrite checks a change of a name by the webhook.
 func (r *intentRun) checkWrite(e *expectation, before, after records) {
-	if len(after) == 0 && e.reason != isMadeHidden {
-		e.deleted = len(before)
+	if len(after) == 0 {
+		e.deleted, e.wasHidden = len(before), e.reason == isMadeHidden
 	}
 	switch {
 	case len(after) == 0 && r.elapsed() < e.sentUntil: // the deletion has crossed the step

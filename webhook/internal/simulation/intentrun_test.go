@@ -31,6 +31,8 @@ type intentRun struct {
 	readyAt      time.Duration // from when the last restart has a working leader
 	processedAt  time.Duration // from when the webhook has synchronized the last change, and can list its names
 	expectations []*expectation
+
+	events [2]struct{ began, lastAt time.Duration } // by server; see noteEvent
 }
 
 // simulateIntents runs a history, and returns the violations of properties.

@@ -213,9 +213,7 @@ func (m *manifests) addInfrastructure() {
 		m.addBare("namespace", clusterScoped, name).SetLabels(map[string]string{"tenant": name})
 	}
 	m.addBare("namespace", clusterScoped, excludedNamespace)
-	if m.identity != "" {
-		m.addBare("namespace", clusterScoped, "kube-system").SetUID(types.UID(m.identity))
-	}
+	m.addBare("namespace", clusterScoped, "kube-system").SetUID(types.UID(cmp.Or(m.identity, "first")))
 
 	if slices.ContainsFunc(m.objects, func(o object) bool { return o.NodePort }) {
 		m.add("node", clusterScoped, "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})

@@ -152,7 +152,8 @@ func (r *podsRun) compare(ctx context.Context, w world, alone *settled) {
 		for _, p := range append(r.running[:], r.added) {
 			answers = append(answers, p.server.records().at(host).String())
 		}
-		if !w.config.Names.AreExclusive() { // then even a pod without the Lease agrees
+		followsFormerRules := r.leader().Current().Provider().MayNeedConfirmation()
+		if !w.config.Names.AreExclusive() && !followsFormerRules { // then even a pod without the Lease agrees
 			answers = append(answers, alone.records[name{permanentServer, host}].String())
 		}
 		if len(slices.Compact(slices.Clone(answers))) > 1 {

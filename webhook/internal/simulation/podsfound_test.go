@@ -28,7 +28,7 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 			where(func(h *history) { h.Config.Rails = &config.Rails{MaxDeleteShare: 0.1, DeleteAfter: longestDeleteAfter} }),
 		"lost address":  withRules(toHub()).withObjects(front).then(loses("o1")),
 		"pause":         withoutRules().withObjects(front).then(step{Put: new(alias.annotated("webhook-pause", "incident"))}),
-		"mistyped rule": onlyClass("nginx").withObjects(front).then(step{Reload: &onlyClass("ngnix").Config}),
+		"mistyped rule": onlyClass("nginx").withObjects(front).then(step{Reload: &onlyClass("ngnix").Config}, step{Restart: true}),
 		"default class": withRules(dropInternal()).withObjects(front.ofClass("")).then(step{Begin: &fault{Kind: classMissing}}),
 		"second alias":  withoutRules().withObjects(alias).then(step{Put: new(ingress("o2", www, "lb1.example.net"))}),
 		"alias, text":   withoutRules().withSources("ingress", "crd").withObjects(alias).then(step{Put: &text}),
@@ -46,7 +46,7 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 			for _, v := range simulatePods(t, h, slog.New(slog.NewTextHandler(&log, nil))) {
 				t.Errorf("%q: %s", v.property, v.message)
 			}
-			if warns := strings.Contains(log.String(), "applies the edit at once"); warns != (name == "mistyped rule") {
+			if warns := strings.Contains(log.String(), "looks like a mistake"); warns != (name == "mistyped rule") {
 				t.Errorf("a warning of an edit: got %t", warns)
 			}
 		})

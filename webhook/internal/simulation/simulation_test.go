@@ -46,6 +46,11 @@ func TestRandomIntendedChangesArrive(t *testing.T) {
 	runSeeds(t, defaultIntents, generateIntents, simulateIntents)
 }
 
+func TestRandomSlipsCostNoRecords(t *testing.T) {
+	const defaultSlips = defaultHistories / 20
+	runSeeds(t, defaultSlips, generateSlips, simulateSlips)
+}
+
 func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
 	const defaultPods = defaultHistories / 20
 	runSeeds(t, defaultPods, generatePods, simulatePods)

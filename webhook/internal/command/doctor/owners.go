@@ -197,7 +197,7 @@ const copiedIDFix = "give each cluster its own owner ID (in the chart: webhook.e
 
 // checkHeartbeat checks whether the heartbeat of this owner ID is current, and is this cluster's.
 func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installation, names []string) {
-	isEnabled := z.file.Heartbeat
+	isEnabled := z.file.WritesHeartbeat()
 	exists := installation.Record() != nil
 	if !exists && !isEnabled {
 		return
@@ -206,6 +206,8 @@ func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installati
 	isOfOtherCluster := err == nil && exists && cluster != installation.Cluster
 	isCurrent := exists && installation.PresenceAt(time.Now()) == share.Running
 	switch {
+	case err != nil && !exists && z.file.Heartbeat == nil:
+		z.add(warning, "owners", err.Error(), "allow that. Until then, a cluster with a copied owner ID can delete this one's names")
 	case err != nil && isEnabled:
 		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
 	case isOfOtherCluster:

@@ -63,14 +63,25 @@ func decideAlone(record *Record, objects []Object) Finding {
 			"Check external-dns's --managed-record-types, and whether the name has records of another owner"}
 	case isReplaced:
 		return Finding{Cause: Replaced, Ground: Superseded, Reason: "the name now needs another type of record, or another set identifier"}
+	case record.Replacement == ReplacementNotStorable && isOrphan(record, objects): // its address may soon be somebody else's
+		kept = Finding{Cause: ObjectIncomplete, Ground: Incomplete, Reason: record.Refusal + ", and " + record.Object.String() + " is gone"}
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Ground: Kept, Reason: record.Refusal + "; the existing record is kept"}
 	case kept.Cause == NotSelected && record.Interrupted != "": // the object may have lost its address unnoticed
 		kept.Cause, kept.Ground = Held, Undecided
 		kept.Reason = Uncheckable(kept.Object, record.Interrupted)
+	case kept.Ground == Gone && !record.AwaitedUntil.IsZero():
+		kept.AwaitedUntil = record.AwaitedUntil
+		kept.Reason += ", but this installation is new, so its object may still be restored"
 	}
 	kept.Withdrawn = withdrawnFrom(record, objects)
 	return kept
+}
+
+// isOrphan reports whether the object of an address has given up the name, and no other object keeps that address.
+func isOrphan(record *Record, objects []Object) bool {
+	keepsIt := func(o Object) bool { return o.Own || o.causeToKeep() != NoObjectLeft }
+	return record.Type == "" && record.Object != (claim.Ref{}) && !slices.ContainsFunc(objects, keepsIt)
 }
 
 // mayBeRequested reports whether external-dns may still request a record, as far as the watched objects show.

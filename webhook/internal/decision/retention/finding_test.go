@@ -43,7 +43,7 @@ func TestWhatAFindingShows(t *testing.T) {
 		"no object":                  {want: shown{NoObjectLeft, Gone, false}},
 		"no CRD":                     {objects: []Object{own(KindMissing, Wanted)}, want: shown{DefinitionMissing, Gone, false}},
 		"unreadable":                 {objects: []Object{own(Unreadable, Wanted)}, want: shown{Held, Undecided, false}},
-		"paused":                     {objects: []Object{paused}, want: shown{Held, Kept, false}},
+		"paused":                     {objects: []Object{paused}, want: shown{Held, Undecided, false}},
 		"filtered out":               {objects: []Object{own(Omitted, Wanted)}, want: shown{NotSelected, Filtered, false}},
 		"omitted during an outage":   {Record{Interrupted: "no answer"}, []Object{own(Omitted, Wanted)}, shown{Held, Undecided, false}},
 		"without address":            {objects: []Object{own(AwaitsAddress, Wanted)}, want: shown{ObjectIncomplete, Incomplete, false}},

@@ -8,8 +8,8 @@ type Ground byte
 
 // The grounds. Their letters are stored in the Lease.
 const (
-	Undecided  Ground = 0   // information is missing
-	Kept       Ground = 'k' // there is none: the record is paused, is somebody else's, or lacks its replacement
+	Undecided  Ground = 0   // information is missing, or a pause hides it
+	Kept       Ground = 'k' // there is none: the record is requested, is somebody else's, or lacks its replacement
 	Gone       Ground = 'g' // no object requests it
 	Filtered   Ground = 'f' // external-dns does not select its object
 	Incomplete Ground = 'i' // its object lacks an address, a Gateway or a class
@@ -32,7 +32,7 @@ func (g Ground) Hides(earlier Ground) bool {
 func (o Object) ground(cause Cause) Ground {
 	switch {
 	case o.IsPaused:
-		return Kept
+		return Undecided
 	case cause == DefinitionMissing:
 		return Gone
 	case cause == NotSelected:

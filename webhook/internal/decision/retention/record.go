@@ -37,12 +37,13 @@ type Record struct {
 	Refusal     string // why the view cannot store the replacement
 
 	// Package policy sets these fields.
-	GivenUpAt   time.Time // when Object last stopped requesting the record, if that was in the last minutes
-	Addresses   string    // the view's setting addresses; "" if it allows all
-	Forbidden   []string  // the Values that the view's addresses does not allow
-	Interrupted string    // why the webhook may lack the latest changes of objects
-	Unrequested string    // the reason to give if no object requests the record
-	IsStateless bool      // its view is local and its objects are read, so it only exists while a new replica would publish it, too
+	AwaitedUntil time.Time // until when a restore may bring Object back; zero if that is not expected
+	GivenUpAt    time.Time // when Object last stopped requesting the record, if that was in the last minutes
+	Addresses    string    // the view's setting addresses; "" if it allows all
+	Forbidden    []string  // the Values that the view's addresses does not allow
+	Interrupted  string    // why the webhook may lack the latest changes of objects
+	Unrequested  string    // the reason to give if no object requests the record
+	IsStateless  bool      // its view is local and its objects are read, so it only exists while a new replica would publish it, too
 }
 
 // NewRecord returns a record as the zone shows it. object is the label "resource" of its ownership record, such as ingress/shop/www.

@@ -151,7 +151,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		if content.Failed {
 			continue
 		}
-		if clusterErr != nil {
+		if clusterErr != nil && !content.View.Local {
 			h.note(ctx, content.ViewZone, problem.HeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
 			continue
 		}

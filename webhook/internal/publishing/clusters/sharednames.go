@@ -42,11 +42,13 @@ type Objects interface {
 
 // SharedNames updates the names that several clusters publish, without external-dns. Its state is in Monitors.
 type SharedNames struct {
-	Zones      *zones.Lister
-	Writer     Writer
-	Policies   write.Policies
-	Monitors   *share.HeartbeatMonitors
-	Objects    Objects
+	Zones    *zones.Lister
+	Writer   Writer
+	Policies write.Policies
+	Monitors *share.HeartbeatMonitors
+	Objects  Objects
+	// StandIn returns share.HeartbeatMonitor.StandIn for a zone. It may be nil.
+	StandIn    func(zone *zones.Content, snapshot *zones.Snapshot) func(host string) (share.Policy, bool)
 	Timeout    time.Duration // the time without a heartbeat after which a cluster is excluded; 0 means share.DefaultTimeout
 	RulesShare bool          // the rules may share names
 	DryRun     bool
@@ -181,6 +183,10 @@ func (s *SharedNames) dueUpdates(ctx context.Context, snapshot *zones.Snapshot, 
 			continue
 		}
 		monitor.IsUnwanted = s.Objects.UnwantedIn(ctx, &content, snapshot, wasJustSilent)
+		monitor.StandIn = nil
+		if s.StandIn != nil && monitor.IsUnwanted != nil && !monitor.AwaitsObjects {
+			monitor.StandIn = s.StandIn(&content, snapshot)
+		}
 		changes := monitor.Due(content.Shared, s.Policies.SharePolicies(content.View), time.Now())
 		s.Monitors.Record(ctx, s.Log, content.View.Name, content.Zone, monitor)
 		if len(changes) > 0 {

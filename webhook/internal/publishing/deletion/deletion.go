@@ -38,7 +38,7 @@ type Tracker struct {
 	sawDeletion   bool                    // external-dns has requested a deletion, which it never does with --policy=upsert-only
 	limitMessages map[zoneKey]string
 	blocks        map[blockKey]*block
-	justDeleted   map[Key]*Candidate    // see withJustDeleted
+	losses        map[zoneKey]*losses
 	readSince     map[zoneKey]time.Time // since when each zone has been read without interruption
 	revertible    Revertible
 }
@@ -51,7 +51,7 @@ func NewTracker() *Tracker {
 	return &Tracker{
 		states: recordStates{}, adjusts: 1, readZones: map[zoneKey]bool{}, deletedFor: map[Key]string{},
 		pending: map[Key]pendingDeletion{}, limitMessages: map[zoneKey]string{}, removedAt: map[Key]time.Time{},
-		blocks: map[blockKey]*block{}, justDeleted: map[Key]*Candidate{},
+		blocks: map[blockKey]*block{}, losses: map[zoneKey]*losses{},
 	}
 }
 
@@ -67,7 +67,7 @@ type Input struct {
 	Confirmed Confirmations
 	// HeldByEdit has the names that a suspicious edit holds until it is confirmed or reverted. Its keys only have a View and a Name.
 	HeldByEdit map[Key]bool
-	// Undecided has the names that are held for lack of information, with keys like HeldByEdit.
+	// Undecided has the names that are paused, or held for lack of information, with keys like HeldByEdit.
 	Undecided map[Key]bool
 }
 
@@ -87,7 +87,7 @@ func (t *Tracker) MayNeedConfirmation() bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, d := range t.pending {
-		if d.finding.Cause == retention.OtherCluster || d.mayBeBlocked {
+		if d.finding.Cause == retention.OtherCluster || d.mayBeBlocked() {
 			return true
 		}
 	}
@@ -107,7 +107,7 @@ func (t *Tracker) Forget(view string) {
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.states, func(k Key, _ map[string]*recordState) bool { return k.View == view })
 	maps.DeleteFunc(t.pending, func(k Key, _ pendingDeletion) bool { return k.View == view })
-	maps.DeleteFunc(t.justDeleted, func(k Key, _ *Candidate) bool { return k.View == view })
+	maps.DeleteFunc(t.losses, func(k zoneKey, _ *losses) bool { return k.view == view })
 	maps.DeleteFunc(t.deletedFor, func(k Key, _ string) bool { return k.View == view })
 	maps.DeleteFunc(t.readZones, func(k zoneKey, _ bool) bool { return k.view == view })
 	maps.DeleteFunc(t.readSince, func(k zoneKey, _ time.Time) bool { return k.view == view })

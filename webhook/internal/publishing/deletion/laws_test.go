@@ -78,7 +78,7 @@ func TestNeitherARestartNorAHoldChangesWhatIsBlocked(t *testing.T) {
 	expectSameActions := comparer(t)
 	forEachHistory(func(first string, steps []string) {
 		for at := range steps {
-			for _, interruption := range [][]string{{"restart"}, {"h"}, {"?"}, {"h", "restart", "?"}} {
+			for _, interruption := range [][]string{{"restart"}, {"h"}, {"p"}, {"?"}, {"h", "restart", "?"}} {
 				expectSameActions(afterBlock(first, 1, inserted(steps, at, interruption...)), afterBlock(first, 1, steps))
 			}
 		}
@@ -89,7 +89,9 @@ func TestNeitherARestartNorAHoldChangesWhatIsBlocked(t *testing.T) {
 func TestAConfirmationOnlyReleasesWhatTheUserHasSeen(t *testing.T) {
 	expectSameActions := comparer(t)
 	forEachHistory(func(first string, steps []string) {
-		hasOtherGround := func(step string) bool { return step != "h" && finding(step[0]).Ground != finding(first[0]).Ground }
+		hasOtherGround := func(step string) bool {
+			return step != "h" && step != "p" && finding(step[0]).Ground != finding(first[0]).Ground
+		}
 		unconfirmed := afterBlock(first, 6, steps)
 		if !slices.ContainsFunc(steps, hasOtherGround) {
 			unconfirmed = afterBlock(first, 6, inserted(steps, 0, "limit 1"))

@@ -37,7 +37,7 @@ type limitGroup struct {
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
 	content = r.withoutHeldByEdit(content)
-	candidates = r.withJustDeleted(candidates, content)
+	candidates = r.withLosses(candidates, content.ViewZone)
 
 	// What is blocked does not count against later changes. But objects disappear or fail one after the other, so all that have
 	// done so until shortly after a block are also judged together. An exclusion is never part of such an event, so that a name can always
@@ -51,21 +51,6 @@ func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
 			r.limitDeletionsOf(group, members, settled[group.owner], content)
 		}
 	}
-}
-
-// withJustDeleted adds the records of a zone that lost their objects less than eventDuration ago, and are deleted already. They still count
-// towards the limit, because a mistake can arrive in several steps.
-func (r *review) withJustDeleted(candidates []*Candidate, zone *zones.Content) []*Candidate {
-	for _, d := range candidates {
-		delete(r.justDeleted, d.Key)
-	}
-	candidates = slices.Clip(candidates)
-	for _, d := range r.justDeleted {
-		if d.View == zone.View.Name && d.viewZone.Zone == zone.Zone {
-			candidates = append(candidates, new(*d)) // a block must not change the original
-		}
-	}
-	return candidates
 }
 
 // DecidedUpTo returns a time, at most in.Now: for each record that was last requested before it, the last review shows whether its deletion
@@ -99,9 +84,6 @@ func (r *review) withoutHeldByEdit(content *zones.Content) *zones.Content {
 	return &zones.Content{ViewZone: content.ViewZone, RRsets: slices.DeleteFunc(slices.Clone(content.RRsets), isHeld)}
 }
 
-// eventDuration is how long further missing objects are assumed to have the same reason as a deletion or a block.
-const eventDuration = time.Minute
-
 // lastBlockAmong returns when the limit last blocked a record that is not excluded, or the zero time.
 func lastBlockAmong(candidates []*Candidate) (last time.Time) {
 	for _, d := range candidates {
@@ -112,7 +94,7 @@ func lastBlockAmong(candidates []*Candidate) (last time.Time) {
 
 // groupLimited returns the candidates that count towards the limit now, and by owner those that are settled: they are blocked and do not
 // count, or their deletion is intended. A record that was just filtered out does not count yet, because another external-dns that shares
-// the webhook may still request it.
+// the webhook may still request it. Neither does one that awaits a restore, because a block would outlast the restore.
 func (r *review) groupLimited(
 	candidates []*Candidate, counts func(*Candidate) bool,
 ) (groups map[limitGroup][]*Candidate, settled map[string][]*Candidate) {
@@ -121,7 +103,7 @@ func (r *review) groupLimited(
 		switch {
 		case d.isIntended, d.blockedShare > 0 && !counts(d):
 			settled[d.owner] = append(settled[d.owner], d)
-		case d.isLimited() && counts(d) && !r.verdict(d).wasJustFilteredOut():
+		case d.isLimited() && counts(d) && !r.verdict(d).wasJustFilteredOut() && !d.finding.AwaitsRestore():
 			group := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
 			groups[group] = append(groups[group], d)
 		}
@@ -163,16 +145,12 @@ func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidat
 	tooManyFilteredOut := float64(filteredOut) > r.Limit.Share*float64(total)
 	blocksFilteredOut := len(blockedNamespaces) > 0 || tooManyFilteredOut
 
-	byGround := map[retention.Ground]int{}
-	for _, d := range members {
-		byGround[d.finding.Ground] += len(d.types)
-	}
-
+	spared := r.Limit.sparedAmong(members)
 	for _, d := range members {
 		limitedAt := r.Now
 		if d.finding.MustGo() {
 			// A few exclusions count against other deletions, but are not blocked with them, so that a name can always be made internal.
-			if byGround[d.finding.Ground] <= r.Limit.Always {
+			if spared[d.exclusion()] {
 				continue
 			}
 			limitedAt = time.Time{}
@@ -185,6 +163,36 @@ func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidat
 			d.blockBy(r.Limit.Share, r.Now, limitedAt)
 		}
 	}
+}
+
+// exclusion is what the records have in common that the same mistake, or the same user, has excluded.
+type exclusion retention.Ground
+
+// byAnnotation is the exclusion of the objects whose own annotation names other views.
+const byAnnotation exclusion = 0
+
+func (d *pendingDeletion) exclusion() exclusion {
+	if d.finding.Drops.IsByAnnotation() {
+		return byAnnotation
+	}
+	return exclusion(d.finding.Ground)
+}
+
+// sparedAmong returns the exclusions that are never blocked: the smallest ones, up to Always records together.
+func (l Limit) sparedAmong(members []*Candidate) map[exclusion]bool {
+	sizes := map[exclusion]int{}
+	for _, d := range members {
+		if d.finding.MustGo() {
+			sizes[d.exclusion()] += len(d.types)
+		}
+	}
+	bySize := func(a, b exclusion) int { return cmp.Or(sizes[a]-sizes[b], cmp.Compare(a, b)) }
+	spared, total := map[exclusion]bool{}, 0
+	for _, e := range slices.SortedFunc(maps.Keys(sizes), bySize) {
+		total += sizes[e]
+		spared[e] = total <= l.Always
+	}
+	return spared
 }
 
 // countRRsets returns how many RRsets the candidates have in each namespace, and how many of all these are filtered out.

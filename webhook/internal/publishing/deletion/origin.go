@@ -72,6 +72,9 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 			t.noteDeletion(change)
 			continue
 		}
+		if change.Old == nil {
+			t.noteGain(change.ViewZone)
+		}
 		state.setOrigin(change.Key.Type, originRequested)
 		state.noteWrite(change)
 	}
@@ -84,9 +87,7 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 func (t *Tracker) noteDeletion(change Change) {
 	key := GroupOf(change.View, change.Key)
 	state := t.states.add(key)
-	if d, isPending := t.pending[key]; isPending && d.mayBeBlocked {
-		t.justDeleted[key] = &Candidate{Key: key, viewZone: change.ViewZone, pendingDeletion: d}
-	}
+	t.noteLoss(change.ViewZone, key)
 	switch state.origin(change.Key.Type) {
 	case originOther, originConfirmed: // the other program may create it again: see noteIfReturned
 		t.removedAt[key] = t.pending[key].offeredAt // when external-dns was first allowed to delete it

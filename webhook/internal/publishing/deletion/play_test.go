@@ -29,7 +29,8 @@ func finding(letter byte) retention.Finding {
 		's': {Cause: retention.NotSelected, Ground: retention.Filtered, Suspicion: "a typing error"},
 		'i': {Cause: retention.ObjectIncomplete, Ground: retention.Incomplete, Reason: "incomplete"},
 		'h': {Cause: retention.Held, Reason: "held"},
-		'p': {Cause: retention.Held, Ground: retention.Kept, Reason: "paused"},
+		'p': {Cause: retention.Held, Reason: "paused"},
+		'r': {Cause: retention.NoObjectLeft, Ground: retention.Gone, Reason: "awaited", AwaitedUntil: second(600)},
 		'c': {Cause: retention.OtherCluster, Ground: retention.Gone, Reason: "cloned"},
 		'x': {Cause: retention.ExcludedByRule, Ground: retention.Dropped, Reason: "dropped"},
 		'y': {Cause: retention.ExcludedByRule, Ground: retention.Forbidden, Reason: "forbidden"},
@@ -118,6 +119,8 @@ func playIn(t *testing.T, in Input, history string) *site {
 		case "load":
 			s.in.Now = s.in.Now.Add(time.Second)
 			s.NoteConfiguration(argument, s.in.Now)
+		case "create":
+			s.NoteChanges(slices.Values([]Change{{ViewZone: s.zone, Key: backend.Key{Name: "new.example.org", Type: "A"}, New: &backend.RRset{}}}))
 		case "publish-first":
 			created := Change{ViewZone: s.zone, Key: backend.Key{Name: host(0), Type: "A"}, New: &backend.RRset{}}
 			s.NotePlanned(s.zone, slices.Values([]Change{created}), zoneWith(t, "txt", "").Snapshot, s.in.Now)

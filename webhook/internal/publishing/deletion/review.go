@@ -48,9 +48,10 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 	for _, d := range candidates {
 		if r.Confirmed.coverDeletion(r.verdict(d)) {
 			d.markIntended()
-			// The longer delay only gives users the time to notice a wrong filter. That of a deleted object still applies, because the object
-			// may have returned since the confirmation, and external-dns may not have read it yet.
-			if usualEnd := d.since.Add(r.DeleteAfter); d.isFilteredOut() && d.deleteAt.After(usualEnd) {
+			// The longer delays only give users the time to correct a filter, or to restore. That of a deleted object still applies, because
+			// the object may have returned since the confirmation, and external-dns may not have read it yet.
+			hasLongerDelay := d.isFilteredOut() || d.finding.AwaitsRestore()
+			if usualEnd := d.since.Add(r.DeleteAfter); hasLongerDelay && d.deleteAt.After(usualEnd) {
 				d.deleteAt = usualEnd
 			}
 		}
@@ -60,7 +61,7 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 		return
 	}
 	for _, d := range candidates {
-		d.mayBeBlocked = d.isLimited() && !d.finding.MustGo() && d.finding.Cause != retention.ObjectIncomplete
+		d.isLoss = d.isLimited() && d.finding.Cause != retention.ObjectIncomplete
 		if d.isLimited() && d.finding.Suspicion != "" {
 			d.blockBy(r.Limit.Share, r.Now, time.Time{}) // an edit does not make further objects disappear
 		}
@@ -133,4 +134,5 @@ func (r *review) setDelay(candidate *Candidate) {
 		candidate.newZone = membership.Recently(candidate.viewZone) // the message that explains the longer delay
 		candidate.deleteAt = membership.Since.Add(settlingTime + wait)
 	}
+	candidate.deleteAt = later(candidate.deleteAt, candidate.finding.AwaitedUntil)
 }

@@ -33,7 +33,7 @@ func (t *Tracker) Unrequested(in Input, requested []Key, began time.Time) ([]*Ca
 	r := &review{Tracker: t, Input: in}
 	r.noteRequested(requested, began)
 	maps.DeleteFunc(t.removedAt, func(_ Key, at time.Time) bool { return in.Now.Sub(at) > returnTime })
-	maps.DeleteFunc(t.justDeleted, func(key Key, d *Candidate) bool { return in.Now.Sub(d.since) >= eventDuration || t.requests(key) })
+	t.forgetLosses(in.Now)
 	return r.unrequested()
 }
 

@@ -102,11 +102,11 @@ type pendingDeletion struct {
 	object     string   // the object for which the record was published, from the ownership record; "" if unknown
 	types      []string // the types of the RRsets; other RRsets of the same retention.TypeGroup can belong to another program
 
-	deleteAt     time.Time // when the delay ends; zero: the record is kept until the cause changes
-	newZone      string    // a message if the delay is longer, because the zone has just joined its view
-	groundSince  int64     // see Verdict.GroundSince; in Unix nanoseconds
-	mayBeBlocked bool      // see Verdict.MayBeBlocked
-	blocking               // zero unless a block has the record
+	deleteAt    time.Time // when the delay ends; zero: the record is kept until the cause changes
+	newZone     string    // a message if the delay is longer, because the zone has just joined its view
+	groundSince int64     // see Verdict.GroundSince; in Unix nanoseconds
+	isLoss      bool      // once the record is deleted, it is among the losses
+	blocking              // zero unless a block has the record
 	progress
 }
 
@@ -122,6 +122,9 @@ type progress struct {
 func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
 	return d.finding.MustGo() && (d.finding.Ground != before.finding.Ground || d.finding.Drops.AddsTo(before.finding.Drops))
 }
+
+// mayBeBlocked returns Verdict.MayBeBlocked.
+func (d *pendingDeletion) mayBeBlocked() bool { return d.isLoss && !d.finding.MustGo() }
 
 // markIntended lifts a block, and prevents another one.
 func (d *pendingDeletion) markIntended() {
@@ -143,7 +146,7 @@ func (p *progress) ignoredAt() time.Time {
 func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
 	v := Verdict{Key: key, Finding: d.finding, Action: Delete, Since: d.since, Until: d.deleteAt, at: now}
 	v.Types = d.types
-	v.GroundSince, v.MayBeBlocked = time.Unix(0, d.groundSince), d.mayBeBlocked
+	v.GroundSince, v.MayBeBlocked = time.Unix(0, d.groundSince), d.mayBeBlocked()
 	v.IsReplaced = d.isReplaced
 	v.IsAttempted = d.attempted
 	v.Reason = cmp.Or(d.newZone, v.Reason)

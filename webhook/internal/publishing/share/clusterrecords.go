@@ -3,10 +3,13 @@
 package share
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // ClusterRecords are the records that one cluster contributes to a shared name.
@@ -42,7 +45,7 @@ func (p ClusterRecords) isInUse(lost []string) bool {
 const Owner = "shared-by-clusters"
 
 // computeAnswer returns the records to publish for a host. Of the clusters that are not excluded, it merges the clusters with the lowest
-// priority. If all clusters are excluded, they are all considered.
+// priority. If all clusters are excluded, they are all considered. Other clusters add what these lack: see supplementsOf.
 func computeAnswer(host string, clusters []ClusterRecords) []backend.RRset {
 	answer, _ := answerAndSources(host, clusters)
 	return answer
@@ -73,7 +76,51 @@ func answerAndSources(host string, clusters []ClusterRecords) (answer []backend.
 			}
 		}
 	}
+	if len(sources) == len(clusters) {
+		return answer, sources
+	}
+	for _, p := range slices.SortedStableFunc(slices.Values(clusters), byPreference) {
+		added := p.supplementsOf(host, answer)
+		if merged, ok := merge(host, answer, added); ok {
+			answer = merged
+			if slices.ContainsFunc(added, isAddress) {
+				sources = append(sources, p.Cluster)
+			}
+		}
+	}
 	return answer, sources
+}
+
+func byPreference(a, b ClusterRecords) int {
+	switch {
+	case a.Excluded == b.Excluded:
+		return cmp.Compare(a.Priority, b.Priority)
+	case a.Excluded:
+		return 1
+	}
+	return -1
+}
+
+func isAddress(r backend.RRset) bool { return retention.TypeGroup(r.Type) == "" }
+
+// supplementsOf returns the records of a cluster that an answer needs, with their ownership records. A standby has the addresses if the
+// preferred clusters only have records such as MX. An excluded cluster keeps such records in the answer, because they do not lead to it.
+func (p ClusterRecords) supplementsOf(host string, answer []backend.RRset) (added []backend.RRset) {
+	for _, r := range p.Records {
+		isOfSameKind := func(other backend.RRset) bool {
+			return other.Name == host && retention.TypeGroup(other.Type) == retention.TypeGroup(r.Type)
+		}
+		if r.Name != host || isAddress(r) == p.Excluded || slices.ContainsFunc(answer, isOfSameKind) {
+			continue
+		}
+		added = append(added, r)
+		for _, text := range p.Records {
+			if text.Name != host && ownership.MayNoteType(text.Name, r.Type) {
+				added = append(added, text)
+			}
+		}
+	}
+	return added
 }
 
 // merge adds the records of a cluster to an answer. ok is false if DNS does not allow them together: a CNAME or an alias must be alone.

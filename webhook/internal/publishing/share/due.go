@@ -42,6 +42,9 @@ func (m *HeartbeatMonitor) sharedNameChanges(z *Zone, policies map[string]Policy
 			changes = append(changes, m.withdrawal(z, n, policy, now)...)
 			continue
 		}
+		if watched, applies := m.standInFor(host, own); applies {
+			policy, decided = watched, true
+		}
 		if m.AwaitsObjects && own.Excluded { // the object may be gone
 			policy, decided = Policy{}, false
 		}
@@ -73,6 +76,19 @@ func (m *HeartbeatMonitor) sharedNameChanges(z *Zone, policies map[string]Policy
 	m.awaitingStandby = awaitingStandby
 	changes = append(changes, z.beginSharing(m.lost, policies)...)
 	return append(changes, z.removeLeftovers(policies)...)
+}
+
+// standInFor returns the policy that follows from the watched objects, if external-dns does not report their changes. It only decides
+// whether the stored records are in the answer.
+func (m *HeartbeatMonitor) standInFor(host string, own ClusterRecords) (_ Policy, applies bool) {
+	if m.StandIn == nil || len(own.Records) == 0 {
+		return Policy{}, false
+	}
+	policy, isUnreported := m.StandIn(host)
+	if isUnreported && m.IsUnwanted(host, own.Records) {
+		policy.Use = Blocked // only a synchronization shows whether the limit allows the deletion
+	}
+	return policy, isUnreported && policy.decidesExclusion()
 }
 
 // beginSharing returns the changes of the existing names that this cluster's rules share, and that are not shared yet.

@@ -17,6 +17,9 @@ type HeartbeatMonitor struct {
 	IsCached bool
 	// IsUnwanted reports whether it is certain that no object of this cluster requests its records of a host any more. It may be nil.
 	IsUnwanted func(host string, records []backend.RRset) bool
+	// StandIn returns the policy of a host by the watched objects, if external-dns fails to report their change. It may be nil, and needs
+	// IsUnwanted.
+	StandIn func(host string) (_ Policy, isUnreported bool)
 	// AwaitsObjects is true while the policies may be outdated. This cluster's excluded records then stay as they are.
 	AwaitsObjects bool
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
@@ -69,7 +68,7 @@ func (p Policy) podState(records []backend.RRset) health.State {
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
 	othersInUse := n.othersInUse(own.Cluster, lost)
 	isOtherInUse := len(othersInUse) > 0
-	isReplaced := policy.Use != Served && isOtherInUse && n.canReplace(othersInUse, own)
+	isReplaced := policy.Use != Served && isOtherInUse && canReplace(othersInUse, own)
 	if policy.Use.lacksObject() && (isReplaced || !n.uses(own.Cluster)) {
 		own.Excluded, own.Priority = true, leavingPriority
 		if policy.Use == Blocked {
@@ -99,7 +98,7 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 	}
 
 	// With this mark, any cluster that joins or returns replaces the records at once.
-	cannotReplace := func(c ClusterRecords) bool { return !n.canReplace([]ClusterRecords{c}, own) }
+	cannotReplace := func(c ClusterRecords) bool { return !canReplace([]ClusterRecords{c}, own) }
 	awaitsReplacement := policy.Use.isDead() && !isOtherInUse && !slices.ContainsFunc(n.without(own.Cluster), cannotReplace)
 	awaitsAddresses := !wasInUse && policy.isAheadOf(own.Records) // the former addresses must not return
 	own.Excluded = !isInUse || isReplaced || awaitsReplacement || awaitsAddresses
@@ -116,15 +115,10 @@ func (n *Name) othersInUse(own string, lost []string) []ClusterRecords {
 	return slices.DeleteFunc(n.without(own), func(c ClusterRecords) bool { return !c.isInUse(lost) })
 }
 
-// canReplace reports whether the answer of other clusters has every kind of record that own has. A, AAAA and CNAME are one kind.
-func (n *Name) canReplace(others []ClusterRecords, own ClusterRecords) bool {
-	answer := computeAnswer(n.Host, others)
-	isMissing := func(r backend.RRset) bool {
-		return !slices.ContainsFunc(answer, func(other backend.RRset) bool {
-			return other.Name == n.Host && retention.TypeGroup(other.Type) == retention.TypeGroup(r.Type)
-		})
-	}
-	return !slices.ContainsFunc(own.withoutOwnership(n.Host), isMissing)
+// canReplace reports whether other clusters have addresses, if own has any. Its other records stay in the answer anyway.
+func canReplace(others []ClusterRecords, own ClusterRecords) bool {
+	hasAddress := func(c ClusterRecords) bool { return slices.ContainsFunc(c.Records, isAddress) }
+	return slices.ContainsFunc(others, hasAddress) || !hasAddress(own)
 }
 
 // priorityWhileAllFail returns the priority of this cluster while it and all other clusters are excluded or lost.

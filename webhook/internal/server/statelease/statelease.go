@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 )
 
@@ -49,6 +51,16 @@ type Lease struct {
 	Name   string
 	Slot   Slot
 	Holder string // Write fails if the Lease has another holder; "": there is no election
+
+	uid atomic.Pointer[types.UID]
+}
+
+// UID returns the UID that the Lease had when it was last read or written, or "".
+func (l *Lease) UID() types.UID {
+	if uid := l.uid.Load(); uid != nil {
+		return *uid
+	}
+	return ""
 }
 
 // ErrTooLarge is returned for a text that does not fit into its slot.
@@ -65,6 +77,7 @@ func (l *Lease) Read(ctx context.Context) (text string, err error) {
 	if err != nil {
 		return "", err
 	}
+	l.uid.Store(&lease.UID)
 	annotation, _ := l.Slot.place()
 	return decompress(lease.Annotations[annotation]), nil
 }
@@ -106,6 +119,7 @@ func (l *Lease) tryEdit(ctx context.Context, edit func(string) string) error {
 		}
 	}
 	if lease.Annotations[annotation] == value {
+		l.uid.Store(&lease.UID)
 		return nil
 	}
 	metav1.SetMetaDataAnnotation(&lease.ObjectMeta, annotation, value)
@@ -113,9 +127,12 @@ func (l *Lease) tryEdit(ctx context.Context, edit func(string) string) error {
 		delete(lease.Annotations, annotation)
 	}
 	if exists {
-		_, err = l.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		lease, err = l.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	} else {
-		_, err = l.Leases.Create(ctx, lease, metav1.CreateOptions{})
+		lease, err = l.Leases.Create(ctx, lease, metav1.CreateOptions{})
+	}
+	if err == nil {
+		l.uid.Store(&lease.UID)
 	}
 	return err
 }

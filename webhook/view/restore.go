@@ -1,0 +1,74 @@
+package view
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// RestoreTime is how long after its first synchronization a new installation waits for the objects of existing records.
+const RestoreTime = 10 * time.Minute
+
+// restore is the time in which the objects of a rebuilt or restored cluster may still arrive.
+type restore struct {
+	mu   sync.Mutex
+	ends time.Time // zero until the first synchronization
+}
+
+// begin starts the time, unless it has started before.
+func (r *restore) begin(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ends.IsZero() {
+		r.ends = now.Add(RestoreTime)
+	}
+}
+
+// end ends the time early.
+func (r *restore) end(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ends.After(now) {
+		r.ends = now
+	}
+}
+
+// showsAllObjects reports whether an Adjust has found an object for each record, so that no restore needs to be awaited. If the owner ID
+// is not configured, only an Apply shows which records are ours.
+func (a *adjusting) showsAllObjects(kept retained) bool {
+	isHeld := func(d policy.Decision) bool { return d.Action == policy.Hold }
+	knowsRecords := a.registry.UsesTXTRecords() && a.registry.Owner() != "default" && !a.snapshot.Zoning.HasUnused()
+	return knowsRecords && len(kept.reviewed) == 0 && len(a.known.Holders) == 0 && !slices.ContainsFunc(a.special, isHeld)
+}
+
+func (r *restore) get() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ends
+}
+
+// endsAfter returns policy.Facts.RestoreEnds.
+func (r *restore) endsAfter(now time.Time) time.Time {
+	switch ends := r.get(); {
+	case ends.IsZero():
+		return now.Add(RestoreTime)
+	case ends.After(now):
+		return ends
+	}
+	return time.Time{}
+}
+
+// RestoreEnds returns what must be stored, so that a later process knows that the installation is not new. It is zero before the first
+// synchronization.
+func (p *Provider) RestoreEnds() time.Time { return p.restore.get() }
+
+// ResumeRestore continues with the result of an earlier RestoreEnds.
+func (p *Provider) ResumeRestore(ends time.Time) {
+	p.restore.mu.Lock()
+	defer p.restore.mu.Unlock()
+	if !ends.IsZero() && time.Until(ends) <= RestoreTime { // the clock of the previous leader may be ahead
+		p.restore.ends = ends
+	}
+}
