@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -266,6 +267,65 @@ func TestASecondClusterIsToldHowToShareAName(t *testing.T) {
 		}
 		if why := all[1].rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "in both clusters, set share: true") {
 			t.Errorf("the second cluster reports %q", why)
+		}
+	})
+}
+
+func TestASharedNameFailsOverWhileExternalDNSIsDown(t *testing.T) {
+	type change struct {
+		objects func(*clusterPair) []object
+		want    string
+	}
+	lose := change{func(p *clusterPair) []object { return []object{p.inBlue[0].withoutAddress()} }, atGreen}
+	for name, changes := range map[string][]change{
+		"the address returns": {lose, {func(p *clusterPair) []object { return []object{p.inBlue[0].withAddress("A", atBlue)} }, atBoth}},
+		"another one follows": {lose, {func(p *clusterPair) []object { return []object{p.inBlue[0].withAddress("A", "203.0.113.3")} }, atGreen}},
+		"the object is gone":  {{func(*clusterPair) []object { return nil }, atGreen}},
+		"no Gateway has it":   {{func(p *clusterPair) []object { return notAccepted(p.inBlue) }, atGreen}},
+		"another one is new": {{func(p *clusterPair) []object {
+			return append(p.inBlue, p.blue.ingress("new", "new.example.org", atBlue))
+		}, atBoth}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newClusterPair(t, 1, keepRule())
+				for i, c := range changes {
+					p.blue.setObjects(c.objects(p))
+					for range 5 {
+						time.Sleep(5 * time.Second)
+						p.green.runCycle(t)
+						if err := p.blue.webhook.UpdateSharedNames(t.Context()); err != nil {
+							t.Fatal(err)
+						}
+					}
+					if got := p.blue.answers(t, "h0.example.org"); got != c.want {
+						t.Errorf("after change %d, the answer is %q, want %q", i, got, c.want)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestAClusterLeavesTheAnswerButKeepsItsMailRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newClusterPair(t, 1, keepRule())
+		p.blue.config.ManagedDNSRecordTypes = []string{"A", "MX"}
+		mail := p.inBlue[0].withAddress("MX", "10 mail.example.org")
+		mail.claim.Targets, mail.claim.Others = nil, map[string][]string{"h0.example.org": {"MX 10 mail.example.org"}}
+		mail.claim.Beside = mail.claim.Hosts
+		for _, c := range []struct {
+			web  object
+			want string
+		}{{p.inBlue[0], atBoth}, {p.inBlue[0].withoutAddress(), atGreen}, {p.inBlue[0], atBoth}} {
+			p.blue.setObjects(append(withKind("crd", []object{mail}), c.web))
+			p.expectAfter(time.Minute, c.want)
+			listed, err := p.blue.zones["public"].List(t.Context(), "example.org")
+			for _, key := range []backend.Key{{Name: "h0.example.org", Type: "MX"}, {Name: "mx-h0.example.org", Type: "TXT"}} {
+				if !slices.ContainsFunc(listed, func(r backend.RRset) bool { return r.Key == key }) {
+					t.Errorf("with the answer %s, the zone lacks %s: %v (error: %v)", c.want, key, listed, err)
+				}
+			}
 		}
 	})
 }

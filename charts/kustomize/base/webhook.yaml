@@ -115,6 +115,8 @@ rules:
   - {apiGroups: [networking.k8s.io], resources: [ingressclasses], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [events], verbs: [create]}
+  # The identity of the cluster, for heartbeats.
+  - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

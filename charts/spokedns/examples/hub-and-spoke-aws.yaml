@@ -8,7 +8,6 @@ webhook:
     # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
   config:
-    heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:
         zones: [example.org]

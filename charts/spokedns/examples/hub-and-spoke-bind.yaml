@@ -8,7 +8,6 @@ webhook:
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
   config:
-    heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:
         zones: [example.org]

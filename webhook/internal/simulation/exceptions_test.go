@@ -112,7 +112,7 @@ func exceptions() []exception {
 		// and so may a record in a zone that cannot be read.
 		{"contested name", []property{noEffect, independence}, (*run).isContested},
 
-		// record of another program: Nothing is created beside its address, and only addresses beside its other records. A restored record
+		// record of another program: Nothing is created that conflicts with it: its type, another address, or a CNAME. A restored record
 		// whose object is gone, or that is restored twice, counts as one until the next restart.
 		{"record of another program", []property{noMemory, noEffect, independence}, (*run).hasForeignRecord},
 		{"record of another program", []property{noMemory, noEffect, independence, inAddresses}, (*run).isRestoredWithoutObject},
@@ -483,7 +483,7 @@ func (r *run) isContested(at name) bool {
 func (r *run) hasForeignRecord(at name) bool {
 	return slices.ContainsFunc(r.foreign, func(f foreignRecord) bool {
 		isObstructed := func(wanted backend.RRset) bool {
-			return f.Type != "TXT" || wanted.Type == "TXT" || wanted.Type == "CNAME"
+			return (f.Type == "TXT") == (wanted.Type == "TXT") || f.Type == "CNAME" || wanted.Type == "CNAME"
 		}
 		return f.Server == at.server && f.Host == at.host && slices.ContainsFunc(r.moments[r.now].actual.records[at], isObstructed)
 	})
@@ -610,14 +610,26 @@ func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().
 
 func isCNAME(record backend.RRset) bool { return record.Type == "CNAME" }
 
-// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
+// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays, unless its
+// object is gone.
 func (r *run) hasAliasConflict(at name) bool {
 	m := r.moments[r.now]
 	requestsText := slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" })
 	existing := r.recordsInZone(at)
 	lacksAddress := m.actual.states[at].State == view.Published && !m.actual.records[at].hasAddress() // external-dns discards the CNAME
-	return requestsText && len(existing) > 0 &&
+	hasOrphan := r.isOfFormerObject(at)
+	return requestsText && len(existing) > 0 && !hasOrphan &&
 		(slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME) || lacksAddress && m.pointsToHostName(at))
+}
+
+// isOfFormerObject reports whether the ownership record of a name's address names an object that does not request it any more.
+func (r *run) isOfFormerObject(at name) bool {
+	return slices.ContainsFunc(r.network.servers[at.server].records(), func(text backend.RRset) bool {
+		_, label, namesObject := strings.Cut(text.Values[0], "external-dns/resource=")
+		isNamed := func(o object) bool { return strings.Contains(label, "/"+o.Namespace+"/"+o.Name) }
+		isOfAddress := r.registry.Notes(text.Name, at.host, "A") || r.registry.Notes(text.Name, at.host, "AAAA")
+		return namesObject && isOfAddress && !slices.ContainsFunc(r.moments[r.now].requesting(at.host), isNamed)
+	})
 }
 
 // pointsToHostName reports whether an object of a name, or the rule that decides about it, has a host name as its target.

@@ -90,5 +90,10 @@ func (f *fleet) mayBeInAnswer(s *spoke, at name) bool {
 	}
 	mayBeOfPredecessor := s.hasFormerHeartbeat(at.server)
 	unprocessed := s.statesSinceItWorkedFor(s.withResumeTime(spokeReactionTime))
+	cannotStandIn := func(state spokeState) bool { return state.isSilent() || state.lacksAPI }
+	watched := s.statesWithin(2*spokeReactionTime + resumeTime)
+	if len(watched) < len(unprocessed) && !slices.ContainsFunc(watched, cannotStandIn) {
+		unprocessed = watched // the webhook needs no external-dns for a failover
+	}
 	return mayBeOfPredecessor || slices.ContainsFunc(unprocessed, func(state spokeState) bool { return s.hasAddressFor(state, at) })
 }

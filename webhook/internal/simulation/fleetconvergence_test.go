@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // convergenceTime is longer than the delays that can follow each other: of a new zone, a deletion, and missing heartbeats.
@@ -48,7 +50,11 @@ func (f *fleet) expireCaches() {
 func (f *fleet) checkProgress(start time.Time) (done bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	isLate := time.Since(start) > convergenceTime
+	limit := convergenceTime
+	if slices.ContainsFunc(f.Spokes, func(s spokeSettings) bool { return !s.StateLease && !s.Elected }) { // each start is one without state
+		limit += view.RestoreTime
+	}
+	isLate := time.Since(start) > limit
 	allFinal := true
 	for server := range fleetServers {
 		for _, host := range f.hosts {

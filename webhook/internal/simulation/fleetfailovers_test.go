@@ -58,6 +58,7 @@ func (g *fleetGenerator) failure(cluster, other string) []fleetStep {
 	return pick(r,
 		[]fleetStep{first},
 		[]fleetStep{first, repair},
+		[]fleetStep{{In: cluster, Pause: true, Wait: wait()}, first, {In: other, Wait: 70 * time.Second}, repair},
 		[]fleetStep{first, sameInOther, repair},
 		[]fleetStep{first, event(other), repair},
 		[]fleetStep{{In: cluster, Stop: true, Wait: wait()}, evict(other), evict(other), repair, event(other)},

@@ -150,17 +150,24 @@ func (r *podsRun) compare(ctx context.Context, w world, alone *settled) {
 	for _, host := range r.hosts {
 		var answers []string
 		for _, p := range append(r.running[:], r.added) {
-			answers = append(answers, p.server.records().at(host).String())
+			if p.isReady() {
+				answers = append(answers, p.server.records().at(host).String())
+			}
 		}
 		followsFormerRules := r.leader().Current().Provider().MayNeedConfirmation()
 		if !w.config.Names.AreExclusive() && !followsFormerRules { // then even a pod without the Lease agrees
 			answers = append(answers, alone.records[name{permanentServer, host}].String())
 		}
 		if len(slices.Compact(slices.Clone(answers))) > 1 {
-			r.fail(podsAgree, "%s: the running pods have %s, and new ones %s", host, answers[:2], answers[2:])
+			r.fail(podsAgree, "%s: the running pods, and then new ones, have %s", host, answers)
 		}
 	}
 	r.checkStandby()
+}
+
+// isReady reports whether the pod gets queries, although a mistyped target may have cost it names.
+func (p *pod) isReady() bool {
+	return p.PageSource().Health().Standby == "" || p.Current().Provider().LacksHeldNames() == nil
 }
 
 func (r *podsRun) leader() *pod {

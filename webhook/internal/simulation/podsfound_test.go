@@ -46,6 +46,9 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 			for _, v := range simulatePods(t, h, slog.New(slog.NewTextHandler(&log, nil))) {
 				t.Errorf("%q: %s", v.property, v.message)
 			}
+			if name == "mistyped rule" && strings.Contains(log.String(), "op=delete") {
+				t.Errorf("a pod has deleted the name:\n%s", &log)
+			}
 			if warns := strings.Contains(log.String(), "looks like a mistake"); warns != (name == "mistyped rule") {
 				t.Errorf("a warning of an edit: got %t", warns)
 			}

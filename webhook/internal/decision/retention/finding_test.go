@@ -52,7 +52,15 @@ func TestWhatAFindingShows(t *testing.T) {
 		"excluded":                   {objects: []Object{excluded}, want: shown{ExcludedByRule, Dropped, false}},
 		"excluded, with a successor": {objects: []Object{excluded, other(Reported, Wanted)}, want: shown{NoObjectLeft, Gone, false}},
 		"only an excluded successor": {objects: []Object{successor}, want: shown{NoObjectLeft, Gone, false}},
-		"excluded in a clone":        {Record{OtherCluster: "its heartbeat"}, []Object{excluded}, shown{OtherCluster, Dropped, true}},
+		"gone, and its successor is refused": {
+			Record{Object: claim.Ref{Kind: "ingress"}, Replacement: ReplacementNotStorable}, []Object{other(Reported, Wanted)},
+			shown{ObjectIncomplete, Incomplete, false},
+		},
+		"its own replacement is refused": {
+			Record{Object: claim.Ref{Kind: "ingress"}, Replacement: ReplacementNotStorable}, []Object{own(Reported, Wanted)},
+			shown{ReplacementRefused, Kept, false},
+		},
+		"excluded in a clone": {Record{OtherCluster: "its heartbeat"}, []Object{excluded}, shown{OtherCluster, Dropped, true}},
 		"only an excluded successor has its value during a hold": {
 			Record{Values: []string{otherValue}}, []Object{successor, {State: Unreadable}}, shown{ExcludedByRule, NoAddress, false},
 		},
