@@ -216,6 +216,31 @@ func TestEmptyRecordSets(t *testing.T) {
 	}
 }
 
+// Azure can answer from a record set without values, and need not show why.
+func TestEmptyRecordSetsOfOthersStay(t *testing.T) {
+	t.Parallel()
+	const plain, linked = `{"TTL":30}`, `{"TTL":30,"trafficManagementProfile":{"id":"/profiles/shop"}}`
+	address, owner := rrset("www.zone.example", "A", "192.0.2.1"), rrset("a-www.zone.example", "TXT", "owner")
+	for _, c := range []struct {
+		existing           string
+		isOwned, isWritten bool
+	}{{plain, false, false}, {plain, true, true}, {linked, false, false}, {linked, true, false}} {
+		a, b, id := startWithZone(t, azurednstest.Public)
+		a.PutRaw(id, "www", "A", c.existing)
+		if c.isOwned {
+			a.Put(id, owner)
+		}
+		list(t, b, "zone.example")
+		err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &address, Unit: address.Name}, {New: &owner, Unit: address.Name}})
+		if got := a.Raw(id, "www", "A"); (got != c.existing) != c.isWritten || errors.Is(err, backend.ErrConflict) == c.isWritten {
+			t.Errorf("%+v: got %s, %v", c, got, err)
+		}
+		if got := list(t, b, "zone.example"); !c.isOwned && len(got) > 0 {
+			t.Errorf("%+v: the zone has %v", c, got)
+		}
+	}
+}
+
 // Another client has written after the last listing, so the ETag differs. The existing record set decides whether this is a conflict.
 func TestConflictsWithOtherClients(t *testing.T) {
 	t.Parallel()

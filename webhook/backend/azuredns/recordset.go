@@ -17,6 +17,8 @@ type recordSet struct {
 		TargetResource   struct{ ID string }
 		IsAutoRegistered bool
 
+		TrafficManagementProfile struct{ ID string }
+
 		ARecords, AAAARecords, MXRecords, NSRecords, PTRRecords, SRVRecords, TXTRecords []data
 
 		CNAMERecord *data
@@ -79,6 +81,8 @@ func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	switch {
 	case s.Properties.TargetResource.ID != "":
 		r.Foreign = foreign("it is an alias of " + s.Properties.TargetResource.ID)
+	case s.Properties.TrafficManagementProfile.ID != "":
+		r.Foreign = foreign("it is linked to " + s.Properties.TrafficManagementProfile.ID)
 	case s.Properties.IsAutoRegistered:
 		r.Foreign = foreign("it was registered automatically for a virtual machine")
 	case errInvalid != nil:

@@ -64,7 +64,11 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (keysToRead []backen
 		return keysToRead
 	}
 
-	if neighbor, found := u.findNeighborConflict(drafts, service); found != nil {
+	neighbor, found := u.findNeighborConflict(drafts, service)
+	if found == nil {
+		neighbor, found = u.findUnownedEmptySet()
+	}
+	if found != nil {
 		u.conflict = found
 		if _, isUpToDate := s.at(neighbor.Name); !isUpToDate {
 			keysToRead = append(keysToRead, neighbor) // it may have been deleted since the listing
@@ -99,6 +103,22 @@ func (u *unit[R]) findNeighborConflict(drafts map[string][]Record[R], service Se
 		name := e.After.Name
 		if other, err := checkNeighbors(*e.After, drafts[name], flattens(service, name)); err != nil {
 			return other, &conflict{e.After.Key, err}
+		}
+	}
+	return backend.Key{}, nil
+}
+
+// errEmpty is the reason of a conflict with a record set that may get its answers in a way that we do not know.
+var errEmpty = fmt.Errorf("%w: a record set without values and without an ownership record exists; it may be linked to another service",
+	backend.ErrConflict)
+
+// findUnownedEmptySet looks for a record set without values that the unit would fill, although it is not ours. If it were, the unit would
+// not have to create its ownership record.
+func (u *unit[R]) findUnownedEmptySet() (empty backend.Key, found *conflict) {
+	for _, e := range u.edits {
+		createsOwnership := func(o Edit[R]) bool { return o.Key().Type == "TXT" && o.Key() != e.Key() && o.Before.rrset() == nil }
+		if e.Before != nil && e.Before.isEmpty() && slices.ContainsFunc(u.edits, createsOwnership) {
+			return e.Key(), &conflict{e.Key(), errEmpty}
 		}
 	}
 	return backend.Key{}, nil
