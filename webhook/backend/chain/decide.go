@@ -12,13 +12,14 @@ import (
 // existingRecords contains the records of one zone in a listing.
 type existingRecords struct {
 	sets       []backend.RRset // sorted by key
+	ofAllZones []backend.RRset
 	unreadable map[backend.Key]string
 	texts      listedTexts
 }
 
 // in returns the records of a zone.
 func (r *records) in(zone string) existingRecords {
-	return existingRecords{r.zone(zone), r.unreadable, r.texts}
+	return existingRecords{r.zone(zone), r.sets, r.unreadable, r.texts}
 }
 
 // at returns the RRsets of a name.

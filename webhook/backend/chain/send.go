@@ -197,8 +197,12 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 	for _, w := range r.writes {
 		r.call.pending[w.Group()].saveReplaced(w)
 	}
+	request := changesOf(r.writes, &r.call.existing.texts, b.spelling)
+	if updatesOtherZones(b.config.Provider) {
+		request = request.withoutUpdates(r.call.existing.ofAllZones)
+	}
 	r.began = time.Now()
-	r.err = b.client.apply(background, changesOf(r.writes, &r.call.existing.texts, b.spelling))
+	r.err = b.client.apply(background, request)
 	r.took = time.Since(r.began)
 	return nil
 }

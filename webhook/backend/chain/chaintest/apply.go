@@ -187,6 +187,15 @@ func (p *Peer) execute(s step) {
 	k := keyOf(s.Endpoint)
 	_, exists := p.held[k]
 	s.Labels = nil // a DNS service does not store labels
+	if p.WritesValues && exists && s.op != opUpdate {
+		kept := slices.DeleteFunc(slices.Clone(p.held[k].Targets), func(value string) bool { return slices.Contains(s.Targets, value) })
+		if s.op == opCreate {
+			kept = append(kept, s.Targets...)
+		}
+		if len(kept) > 0 {
+			s.op, s.Targets = opUpdate, kept
+		}
+	}
 	switch {
 	case s.op == opDelete || s.op == opRemoveOld:
 		delete(p.held, k)

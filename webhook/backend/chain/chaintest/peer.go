@@ -62,6 +62,7 @@ type Peer struct {
 	HidesErrors       bool // continues after a failed change and reports success, like Alibaba Cloud, Civo and Linode
 	RespondsOnError   bool // responds at the first failed change, and makes the others afterwards, like STACKIT
 	Unordered         bool // makes the changes in reverse order, as OVH may, which makes them in parallel
+	WritesValues      bool // a creation or deletion only concerns the values in it, as at OVH
 	StopsOnDisconnect bool // stops when the client disconnects, like DigitalOcean; otherwise it continues, like external-dns
 
 	// RefuseWrite is like Refuse, but the record passes Adjust, because only the service rejects it.
