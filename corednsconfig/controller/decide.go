@@ -68,7 +68,11 @@ func (c *Controller) addListed(l fleet.Listing, now time.Time) {
 			s = newClusterState(found)
 			c.clusters[id] = s
 		}
-		s.update(found, now)
+		if c.mayLackLabels(s, found, now) {
+			s.awaitUnknownLabels()
+		} else {
+			s.update(found, now)
+		}
 	}
 }
 
@@ -292,7 +296,7 @@ func (s *clusterState) markUnreachable(oldestFirst []*forwarding) {
 	s.nextCheck = time.Time{} // check it as soon as it can be reached
 	reason, text := "Gone", "the cluster is no longer listed by its source"
 	switch {
-	case s.sourceFailed:
+	case s.sourceFailed && (s.Err == nil || s.Err.Reason != awaitsLabels):
 		reason, text = "SourceFailed", "the clusters of source "+string(s.Source)+" cannot be listed at the moment"
 	case s.Err != nil:
 		reason, text = string(s.Err.Reason), s.Err.Text

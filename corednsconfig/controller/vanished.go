@@ -9,7 +9,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
@@ -111,24 +110,6 @@ func vanishedTogether(all []*v1alpha1.ClusterStatus, clusters map[string]*cluste
 		return nil
 	}
 	return vanished
-}
-
-// awaitsLabels is a reason of the condition Reachable.
-const awaitsLabels fleet.Reason = "AwaitsLabels"
-
-// update stores what a listing has about the cluster. A Secret that is created again can get its labels in further steps. So a cluster
-// that has just returned without one of its labels keeps the former ones, and is not changed.
-func (s *clusterState) update(found fleet.Cluster, now time.Time) {
-	if !s.present && !s.listedAt.IsZero() {
-		s.returnedAt = now
-	}
-	if now.Sub(s.returnedAt) < sameMistake {
-		if missing := sets.KeySet(s.Labels).Difference(sets.KeySet(found.Labels)); len(missing) > 0 {
-			text := "the cluster is listed again without the label " + sets.List(missing)[0] + ", and stays unchanged for a minute"
-			found.Labels, found.Config, found.Err = s.Labels, nil, &fleet.Unusable{Reason: awaitsLabels, Text: text}
-		}
-	}
-	s.Cluster, s.present, s.sourceFailed, s.listedAt = found, true, false, now
 }
 
 // namesAwaitingASubdomain returns the names of the listed clusters whose subdomain is taken, as it is after their Secret was moved.

@@ -33,6 +33,8 @@ type Cluster struct {
 	Namespace, Name string
 	// Labels are those of the object, and the labels that every cluster has.
 	Labels map[string]string
+	// Created is when that object was created.
+	Created time.Time
 	// Config is for clients of the cluster's API server. If it is nil, Err has the reason.
 	Config *rest.Config
 	Err    *Unusable

@@ -32,6 +32,7 @@ func (f *Fleet) clustersOfSecrets(ctx context.Context) ([]Cluster, error) {
 			continue
 		}
 		c := f.cluster(v1alpha1.Kubeconfig, s.Namespace, s.Name, s.Labels)
+		c.Created = s.CreationTimestamp.Time
 		parse := func() Cluster { return c.withConfig(f.kubeconfig(s, "kubeconfig", "value", "config")) }
 		out = append(out, f.withCachedAccess(c, s.ResourceVersion, parse))
 	}
@@ -102,6 +103,7 @@ func (f *Fleet) objects(ctx context.Context, kind schema.GroupKind) ([]*unstruct
 // fromObject returns the cluster that a Cluster object represents.
 func (f *Fleet) fromObject(source v1alpha1.Source, u *unstructured.Unstructured) Cluster {
 	c := f.cluster(source, u.GetNamespace(), u.GetName(), u.GetLabels())
+	c.Created = u.GetCreationTimestamp().Time
 	c.HasObject = true
 	c.object = objectRef{gvk: u.GroupVersionKind(), uid: u.GetUID()}
 	c.BaseDomain = u.GetAnnotations()[f.opts.Annotation]
