@@ -136,6 +136,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	}
 
 	for _, fwd := range oldestFirst {
+		fwd.noteMovingZones(oldestFirst)
 		c.startNextRemovals(fwd, now)
 		if fwd.deleting() && !fwd.mayRemove(now) {
 			c.triggerReconcile() // poll until the grace period for renames has passed

@@ -51,7 +51,7 @@ type clusterState struct {
 	fleet.Cluster
 	present        bool              // in the last listing
 	listedAt       time.Time         // when this process last found it in a listing
-	returnedAt     time.Time         // when it was last found again after it was gone
+	returnedAt     time.Time         // when it was last found again after it was gone or replaced
 	sourceFailed   bool              // its source could not be listed
 	checked        bool              // a job has ended, with or without an error
 	rulesDigest    string            // of the rules in the last successful job
@@ -154,6 +154,7 @@ func (fwd *forwarding) contribution(r v1alpha1.Revision) contribution {
 func (fwd *forwarding) assigned(clusterStatus *v1alpha1.ClusterStatus) contribution {
 	c := fwd.contribution(fwd.revisions[clusterStatus.Revision])
 	c.isLeaving = clusterStatus.LeavingSince != nil
+	c.moving = clusterStatus.MovingRules
 	return c
 }
 

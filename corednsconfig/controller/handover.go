@@ -2,6 +2,7 @@ package controller
 
 import (
 	"reflect"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,7 +20,7 @@ const awaitsSuccessor = "AwaitsSuccessor"
 // successorOf checks the successors of fwd in a cluster that it leaves. awaited is the name of the oldest one whose rollout has not
 // reached the cluster, or "". isReplaced reports that there are successors, and that all have reached it.
 func (c *Controller) successorOf(fwd *forwarding, status *v1alpha1.ClusterStatus) (awaited string, isReplaced bool) {
-	leavingRules := fwd.revisions[status.Revision]
+	leavingRules := v1alpha1.Revision{Rules: slices.Concat(fwd.revisions[status.Revision].Rules, status.MovingRules)}
 	for _, other := range c.byAge() {
 		if !other.isSuccessor(status.Name, leavingRules) {
 			continue

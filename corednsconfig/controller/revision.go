@@ -53,6 +53,7 @@ func zonesOf(r v1alpha1.Revision) []string {
 // contribution contains the rules and settings of one DNSForwarding for a cluster.
 type contribution struct {
 	revision  v1alpha1.Revision
+	moving    []v1alpha1.RevisionRule // earlier rules for zones that another DNSForwarding will write
 	probes    []v1alpha1.Domain
 	gate      string // a rollout.GateMode: whether a change is tested before it is written
 	isLeaving bool   // the rules are about to be removed from the cluster
@@ -68,7 +69,7 @@ func (c contribution) isSuperseded(zone string, all []contribution) bool {
 // mergedWish merges all contributions into the desired state of a cluster.
 // If several have the same zone, the first one that is not leaving is used.
 func mergedWish(contributions []contribution) rollout.Wish {
-	forwards, zones := mergedForwards(contributions)
+	forwards, zones := mergedForwards(withMovingRules(contributions))
 	return rollout.Wish{
 		Forwards: forwards,
 		Probe:    probesIn(zones, contributions),

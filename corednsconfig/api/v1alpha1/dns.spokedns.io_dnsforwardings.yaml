@@ -616,6 +616,33 @@ spec:
                     loadedReplicas:
                       format: int32
                       type: integer
+                    movingRules:
+                      description: MovingRules are earlier rules for zones that have
+                        moved to another DNSForwarding. They stay until that has written
+                        the zones.
+                      items:
+                        description: RevisionRule is a snapshot of a Rule.
+                        properties:
+                          log:
+                            type: boolean
+                          upstreams:
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          zones:
+                            description: Zones, Upstreams and Log are copies of the
+                              fields of a rule in the spec.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - upstreams
+                        - zones
+                        type: object
+                      type: array
+                      x-kubernetes-list-type: atomic
                     name:
                       description: 'Name identifies the cluster: "local", or its lower-case
                         source, namespace and name, as in "kubeconfig/dns/spoke-1".'

@@ -131,6 +131,10 @@ type ClusterStatus struct {
 	// Unwritten describes a revision that the rollout has assigned to the cluster, until it is written.
 	// +optional
 	Unwritten *Unwritten `json:"unwritten,omitempty"`
+	// MovingRules are earlier rules for zones that have moved to another DNSForwarding. They stay until that has written the zones.
+	// +optional
+	// +listType=atomic
+	MovingRules []RevisionRule `json:"movingRules,omitempty"`
 	// Baseline is how the cluster worked before the newest revision, until it resolves the zones with that revision. With Failing, the
 	// cluster is no canary. With Ready, its failure makes the condition Ready false.
 	// +optional

@@ -38,6 +38,13 @@ func (in *ClusterStatus) DeepCopyInto(out *ClusterStatus) {
 		*out = new(Unwritten)
 		**out = **in
 	}
+	if in.MovingRules != nil {
+		in, out := &in.MovingRules, &out.MovingRules
+		*out = make([]RevisionRule, len(*in))
+		for i := range *in {
+			(*in)[i].DeepCopyInto(&(*out)[i])
+		}
+	}
 	if in.KeptFor != nil {
 		in, out := &in.KeptFor, &out.KeptFor
 		*out = make([]string, len(*in))
