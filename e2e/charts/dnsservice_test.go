@@ -190,6 +190,27 @@ func TestEKSAutoModeGetsItsOwnAnnotations(t *testing.T) {
 	}
 }
 
+// Argo CD passes the cluster's APIs, and its version without the suffix.
+func TestK3sIsRecognizedWithArgoCD(t *testing.T) {
+	for _, c := range []struct {
+		version, service string
+		isRefused        bool
+	}{
+		{plainVersion, "{}", true},
+		{plainVersion, "{platform: other}", false},
+		{plainVersion, "{type: NodePort}", false},
+		{"v1.34.1+rke2r1", "{}", false},
+	} {
+		for chart := range serverServices() {
+			_, err := helm(t, "template", "edge", chartDir(t, chart), "--values", serverValues(t, chart, c.service),
+				"--kube-version", c.version, "--api-versions", "k3s.cattle.io/v1")
+			if (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "ServiceLB") {
+				t.Errorf("%s, %+v: got %v", chart, c, err)
+			}
+		}
+	}
+}
+
 func TestAnUnusableLoadBalancerIsRefusedWithTheValueToSet(t *testing.T) {
 	dir := chartDir(t, "spokedns")
 	for _, c := range []struct{ example, version, set, want string }{

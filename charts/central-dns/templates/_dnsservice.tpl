@@ -22,7 +22,7 @@ and central-dns. Its templates take a dictionary:
 {{- if $defaults -}}{{- $_ := set $annotations "dns.spokedns.io/platform" $platform -}}{{- end -}}
 
 {{- if eq $platform "k3s" -}}
-{{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, set %[1]s.platform: other instead (docs/load-balancers.md#k3s)" $at) -}}
+{{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, as in RKE2, set %[1]s.platform: other instead (docs/load-balancers.md#k3s)" $at) -}}
 {{- else if and .tcpPorts (not (has "TCP" $values.protocols)) -}}
 {{- fail (printf "%s.protocols: must have TCP for %s. On EKS and GKE, that needs %[1]s.loadBalancerClass (docs/load-balancers.md)" $at .tcpUse) -}}
 {{- else if and .tcpUse $defaults.protocols (not .values.platform) (not .values.protocols) -}}
@@ -165,7 +165,10 @@ built-in one gets the Service. */ -}}
 {{- define "central.detectDNSPlatform" -}}
 {{- $selectsController := `aws-load-balancer-type":"(external|nlb-ip)"|enable-tcp-udp-listener":"true"|l4-rbs":"enabled"` -}}
 {{- if not (or .values.loadBalancerClass (regexMatch $selectsController (toJson .values.annotations))) -}}
-{{- $platform := regexFind "k3s|eks|gke" .root.Capabilities.KubeVersion.Version -}}
+{{- $version := .root.Capabilities.KubeVersion.Version -}}
+{{- $platform := regexFind "k3s|eks|gke" $version -}}
+{{- /* Argo CD removes the suffix from the version, but passes the APIs. RKE2 has this one, too. */ -}}
+{{- if and (.root.Capabilities.APIVersions.Has "k3s.cattle.io/v1") (not (contains "rke2" $version)) -}}{{- $platform = "k3s" -}}{{- end -}}
 {{- if eq $platform "k3s" -}}
 {{- range (lookup "v1" "Node" "" "").items -}}
 {{- /* The annotation also has the settings from the configuration file of k3s. */ -}}
