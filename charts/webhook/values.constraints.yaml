@@ -125,7 +125,7 @@ externalDNS.sources:
       - kong-tcpingress
       - gloo-proxy
       - skipper-routegroup
-externalDNS.policy: {enum: [sync, upsert-only, create-only]}
+externalDNS.policy: {enum: ["", sync, upsert-only, create-only]}
 externalDNS.interval: {pattern: "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$"}
 externalDNS.registry: {enum: [txt, noop, dynamodb, aws-sd, crd]}
 externalDNS.txtOwnerId: {pattern: "^[^\\s,=\"]*$"}

@@ -169,8 +169,9 @@ externalDNS:
     pullPolicy: IfNotPresent
   # Types of objects whose names are published. They determine the pod's permissions.
   sources: [ingress, service]
-  # sync creates, updates and deletes records; upsert-only never deletes; create-only only creates.
-  policy: sync
+  # sync creates, updates and deletes records; upsert-only never deletes; create-only only creates. Default: sync, but upsert-only with the
+  # registry noop, with which sync also deletes the records of others.
+  policy: ""
   # Minimum interval between synchronizations. The webhook starts a synchronization when an object or a zone changes, and otherwise after
   # ten seconds (--max-wait). In a large cluster without changes, it waits up to five minutes (--idle-wait).
   interval: 900ms
@@ -224,7 +225,7 @@ externalDNS:
   logLevel: info
   # Log format of external-dns.
   logFormat: text
-  # Additional flags of external-dns.
+  # Additional flags of external-dns. --dry-run sets config.dryRun.
   extraArgs: []
   # Environment variables of external-dns.
   env: []

@@ -1,9 +1,10 @@
 {{- /*
 Replaces the abbreviations in the values with what they stand for, so that all other templates read only config, secrets, providers and
-externalDNS. Every file of this chart calls it first, and only the first call has an effect. It adds two entries to the chart's context:
+externalDNS. Every file of this chart calls it first, and only the first call has an effect. It adds these entries to the chart's context:
 
-  .longForm  the values that replace the short form, as YAML; empty without the short form
-  .coreDNS   zones and forward of the view with backend coredns; empty without one
+  .longForm      the values that replace the short form, as YAML; empty without the short form
+  .coreDNS       zones and forward of the view with backend coredns; empty without one
+  .dryRunCauses  the values that ask for a dry run, as text; empty without one
 */ -}}
 {{- define "webhook.expand" -}}
 {{- if not (hasKey . "longForm") -}}
@@ -12,6 +13,7 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- $_ := set .Values "externalDNS" (deepCopy .Values.externalDNS) -}}
 {{- $_ := set . "coreDNS" dict -}}
 {{- $_ := set . "longForm" (include "webhook.expandShortForm" .) -}}
+{{- include "webhook.expandDryRun" . -}}
 {{- $count := 0 -}}
 {{- $isMap := kindIs "map" .Values.config.views -}}
 {{- range $key, $view := .Values.config.views -}}
@@ -24,10 +26,15 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- include "webhook.expandSecretName" (dict "root" $ "view" $view "at" $at) -}}
 {{- end -}}
 {{- end -}}
+{{- include "webhook.limitProviders" . -}}
 {{- if and .coreDNS (eq $count 1) -}}
 {{- /* Nobody else writes these zones, and each new pod builds them again. So they need no unique owner. */ -}}
 {{- $_ := set .Values.externalDNS "txtOwnerId" (.Values.externalDNS.txtOwnerId | default .Release.Name) -}}
+{{- else if eq .Values.externalDNS.registry "noop" -}}
+{{- /* Without ownership records, sync deletes the records of others, too. */ -}}
+{{- $_ := set .Values.externalDNS "policy" (.Values.externalDNS.policy | default "upsert-only") -}}
 {{- end -}}
+{{- $_ := set .Values.externalDNS "policy" (.Values.externalDNS.policy | default "sync") -}}
 {{- end -}}
 {{- end }}
 
@@ -100,14 +107,7 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- fail (printf "%s.secretName: %q: must be the only token for Cloudflare, but another view or providers.cloudflare.env has one, too" $at $settings.secretName) -}}
 {{- end -}}
 {{- end -}}
-{{- /* Without a filter, the provider reads all zones of the account. A zone of the view can be a subdomain in one of them. */ -}}
-{{- $args := $provider.args | default list -}}
-{{- range .view.zones -}}
-{{- $labels := toString . | lower | trimSuffix "." | splitList "." -}}
-{{- range until (max 1 (sub (len $labels) 1) | int) -}}
-{{- $args = append $args (print "--domain-filter=" (slice $labels . | join ".")) -}}
-{{- end -}}
-{{- end -}}
+{{- $args := concat ($provider.args | default list) (include "webhook.domainFilters" .view.zones | fromJsonArray) -}}
 {{- $_ := set (set $provider "args" (uniq $args)) "env" (append ($provider.env | default list) $token | uniq) -}}
 {{- $_ := set .root.Values "providers" (set $providers "cloudflare" $provider) -}}
 {{- $_ := set (unset .view.backend "cloudflare") "chain" (set (omit $settings "secretName") "provider" "cloudflare") -}}

@@ -48,7 +48,7 @@ WARNING: coredns.service has no effect, because no view has the backend coredns.
 
 {{- /* What Pi-hole needs, for an error or a warning. */ -}}
 {{- define "webhook.pihole" -}}
-providers.pihole: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with externalDNS.registry: noop and externalDNS.policy: upsert-only (docs/guides/home-lab.md)
+providers.pihole: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with externalDNS.registry: noop (docs/guides/home-lab.md)
 {{- end }}
 
 {{- /* Warns of a registry that the provider does not support. */ -}}

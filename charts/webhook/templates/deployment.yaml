@@ -233,7 +233,7 @@ spec:
             - --log-level={{ .Values.externalDNS.logLevel }}
             - --log-format={{ .Values.externalDNS.logFormat }}
             {{- range .Values.externalDNS.extraArgs }}
-            {{- if not (and $.Values.drain (regexMatch "^--(source|label-filter|policy|interval|events|once|dry-run)(=|$)" .)) }}
+            {{- if not (and $.Values.drain (regexMatch "^--(source|label-filter|policy|interval|events|once)(=|$)" .)) }}
             - {{ . | quote }}
             {{- end }}
             {{- end }}

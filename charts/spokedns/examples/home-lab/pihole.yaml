@@ -3,8 +3,7 @@ global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
   externalDNS:
     sources: [gateway-httproute, ingress, service]
-    registry: noop      # Pi-hole cannot store ownership records (TXT)
-    policy: upsert-only # sync would also delete the records that you entered yourself
+    registry: noop # Pi-hole cannot store ownership records (TXT), so no record is deleted
   providers:
     pihole:
       args: ["--pihole-server=http://192.168.1.2"]

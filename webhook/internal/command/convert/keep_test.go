@@ -34,6 +34,16 @@ func TestTheImageIsKept(t *testing.T) {
 	}
 }
 
+// The chart's default policy differs from that of external-dns if there are no ownership records.
+func TestThePolicyIsKeptWithoutOwnershipRecords(t *testing.T) {
+	for flag, want := range map[string]string{"": "sync", "--policy=sync": "sync", "--policy=upsert-only": "upsert-only"} {
+		got, err := converted(t, withImage(publicImage+"v0.20.0", plain("a", inMemoryFlags+"--registry=noop "+flag)))
+		if err != nil || !strings.Contains(got, "policy:"+want) {
+			t.Errorf("%q: error %v:\n%s", flag, err, got)
+		}
+	}
+}
+
 func submatch(expression, text string) string {
 	if found := regexp.MustCompile(expression).FindStringSubmatch(text); found != nil {
 		return found[1]
