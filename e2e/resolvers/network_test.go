@@ -36,8 +36,15 @@ const publicZone = `$TTL 3600
 @    NS    ns
 @    A     203.0.113.80
 @    MX    10 mail.example.net.
+@    TXT   "v=spf1 mx -all"
+@    HTTPS 1 . ipv4hint=203.0.113.80
+@    CAA   0 issue "ca.example.net"
+_sip._tcp.apps     SRV   0 0 5060 sip.example.net.
+s1._domainkey.apps CNAME @
 ns   A     ` + publicServer + `
 www  CNAME @
+mail MX    10 a.example.net.
+mail MX    20 b.example.net.
 blog A     203.0.113.81
 v4   A     203.0.113.82
 v4   AAAA  2001:db8::82

@@ -5,7 +5,9 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/miekg/dns"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -36,6 +38,57 @@ func TestOwnNamesWithForward(t *testing.T) {
 		p.must(stack.EventuallyAnswers(t.Context(), resolver+":53", "example.org", "MX", "10 mail.example.net"))
 	}
 	p.checkAllKinds(p)
+}
+
+func TestOwnNamesDoNotHideForwardedMailRecords(t *testing.T) {
+	const records = `
+---
+apiVersion: externaldns.k8s.io/v1alpha1
+kind: DNSEndpoint
+metadata: {name: own, namespace: default}
+spec:
+  endpoints:
+    - {dnsName: alias.example.org, recordType: CNAME, targets: [lb.example.net]}
+    - {dnsName: mail.example.org, recordType: MX, targets: [10 internal.example.org]}
+`
+	const sources = "externalDNS: {sources: [ingress, crd], managedRecordTypes: [A, CNAME, MX]}"
+	p := newPod(newNetwork(t), "own-names", twoZones+withForward+sources, records)
+	p.publish(names{"example.org.": "10.1.0.30", "www": "10.1.0.31", "private": "10.1.0.32", "v4": "10.1.0.34", "*.apps": "10.1.0.33"})
+	for _, c := range []struct{ name, typ, want string }{
+		{"example.org", "MX", "NOERROR MX"},
+		{"example.org", "TXT", "NOERROR TXT"},
+		{"example.org", "CAA", "NOERROR CAA"},
+		{"v4.example.org", "AAAA", "NOERROR"},
+		{"example.org", "HTTPS", "NOERROR"},
+		{"_sip._tcp.apps.example.org", "SRV", "NOERROR SRV"},
+		{"s1._domainkey.apps.example.org", "TXT", "NOERROR CNAME TXT"},
+		{"mail.example.org", "MX", "NOERROR MX"}, // the zone's own, and not the two public ones
+		{"mail.example.org", "TXT", "NOERROR"},
+		{"alias.example.org", "MX", "NOERROR CNAME"}, // the zone's own
+		{"www.example.org", "MX", "NOERROR"},         // an alias in the public zone
+		{"private.example.org", "MX", "NOERROR"},     // missing in the public zone
+		{"blog.example.org", "MX", "NOERROR"},
+		{"missing.example.org", "MX", "NXDOMAIN"},
+		{"example.net", "MX", "REFUSED"},
+	} {
+		for _, protocol := range []string{"udp", "tcp"} {
+			query := new(dns.Msg).SetQuestion(c.name+".", dns.StringToType[c.typ])
+			reply, _, err := (&dns.Client{Net: protocol, Timeout: time.Minute}).ExchangeContext(t.Context(), query, nameServer+":53")
+			p.must(err)
+			got := dns.RcodeToString[reply.Rcode]
+			for _, record := range reply.Answer {
+				got += " " + dns.TypeToString[record.Header().Rrtype]
+			}
+			if got != c.want {
+				t.Errorf("%+v over %s: got %s", c, protocol, reply)
+			}
+		}
+	}
+	for _, resolver := range p.resolvers {
+		p.must(stack.EventuallyAnswers(t.Context(), resolver+":53", "example.org", "MX", "10 mail.example.net"))
+	}
+	p.expect(names{"example.org.": "10.1.0.30", "www": "10.1.0.31", "private": "10.1.0.32"})
+	p.expectQuiet()
 }
 
 // With views, the name in the zone's NS record does not exist.

@@ -30,8 +30,10 @@ func newPod(n *network, example, values, objects string) *pod {
 	n.Helper()
 	crds, err := stack.GatewayAPICRDs("standard")
 	n.must(err)
+	endpoints, err := stack.DNSEndpointCRD()
+	n.must(err)
 	p := &pod{network: n, parts: map[string]*stack.Part{}}
-	p.api, err = n.APIServer(n.Context(), stack.APIServerConfig{CRDs: []string{crds}})
+	p.api, err = n.APIServer(n.Context(), stack.APIServerConfig{CRDs: []string{crds, endpoints}})
 	n.must(err)
 	p.apply(p.render(example, values) + objects)
 

@@ -8,8 +8,8 @@
 {{- $settings := .view.backend.coredns | default dict -}}
 {{- if .root.Values.companionOnly -}}
 {{- fail (print $at ": must not be combined with companionOnly, because CoreDNS runs in this chart's pod") -}}
-{{- else if eq (toString (.root.Values.config).dryRun) "true" -}}
-{{- fail (print $at ": must not be combined with config.dryRun, because a new pod would answer from an empty zone; use spokedns plan") -}}
+{{- else if .root.dryRunCauses -}}
+{{- fail (printf "%s: must not be combined with %s, because a new pod would answer from an empty zone; use spokedns plan" $at .root.dryRunCauses) -}}
 {{- else if .root.coreDNS -}}
 {{- fail (print $at ": must be the backend of only one view, because the pod has one CoreDNS") -}}
 {{- else if or (not .view.zones) (hasKey .view "zonesFrom") -}}
@@ -34,79 +34,6 @@
 {{- $server := printf "%s.%s.*" (include "webhook.coreDNSName" .root) .root.Release.Namespace -}}
 {{- $_ := set (unset .view.backend "coredns") "file" (dict "directory" "/var/lib/spokedns-zones" "localServer" $server) -}}
 {{- end -}}
-{{- end }}
-
-{{- /* CoreDNS's configuration. docs/design/resolvers.md has the reasons. */ -}}
-{{- define "webhook.corefile" -}}
-{{- range $i, $zone := .coreDNS.zones }}
-{{ $zone }}:1053 {
-    errors
-    {{- if eq $i 0 }}
-    health :8181 {
-        lameduck 5s
-    }
-    {{- end }}
-    metadata
-    view zone {
-        expr true
-    }
-    loadbalance
-    # Resolvers keep the parent zone's delegation, because the name in this zone's NS record can be missing.
-    minimal
-    {{- with $.Values.coredns.service.externalIPs }}
-    # external-dns only gives the server's own name to a load balancer, and BIND drops the glue record of a missing name.
-    hosts /dev/null {
-        {{- range . }}
-        {{- if not (include "webhook.isAddress" (toString .)) }}
-        {{- fail (printf "coredns.service.externalIPs: %q: must be an IP address, such as 10.0.0.11" (toString .)) }}
-        {{- end }}
-        {{ . }} {{ include "webhook.coreDNSName" $ }}.{{ $.Release.Namespace }}.{{ $zone }}
-        {{- end }}
-        ttl 300
-        reload 0
-        fallthrough
-    }
-    {{- end }}
-    file /var/lib/spokedns-zones/db.{{ $zone }} {
-        reload 200ms
-        {{- if $.coreDNS.forward }}
-        fallthrough
-        {{- end }}
-    }
-    {{- with $.coreDNS.forward }}
-    forward . {{ join " " . }} {
-        max_concurrent 1000
-    }
-    # Resolvers that follow a delegation request no recursion, and accept only authoritative answers.
-    header {
-        query set rd
-        response set aa
-    }
-    # This stores nothing. It limits how long resolvers cache a missing name, which the cluster can publish at any time.
-    cache {
-        success 1024 604800 0
-        denial 1024 5 0
-        servfail 0s
-        disable success
-        disable denial
-    }
-    {{- end }}
-}
-{{- end }}
-# The targets of aliases. Only CoreDNS's own lookups have the metadata of a zone, so all queries of clients are refused.
-.:1053 {
-    view aliases {
-        expr metadata('view/name') == 'zone'
-    }
-    # After REFUSED, the answer has the alias alone, which most resolvers can follow.
-    rewrite continue rcode regex .* SERVFAIL REFUSED
-    rewrite continue rcode regex .* NXDOMAIN REFUSED
-    forward . /etc/resolv.conf {
-        max_concurrent 1000
-        prefer_udp
-        failfast_all_unhealthy_upstreams
-    }
-}
 {{- end }}
 
 {{- /* CoreDNS's container. */ -}}
