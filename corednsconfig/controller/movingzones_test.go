@@ -59,7 +59,9 @@ func TestAMovingZoneGoesIfNobodySpecifiesIt(t *testing.T) {
 		w.start(forwarding("a", "a.example", "moved.example"), forwarding("b", "b.example"))
 		time.Sleep(5 * time.Minute)
 		w.change("a", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("a", "a.example").Spec })
-		w.change("b", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("b", "b.example", "moved.example", "refused.example").Spec })
+		w.change("b", func(f *v1alpha1.DNSForwarding) {
+			f.Spec = forwarding("b", "b.example", "moved.example", "refused.example").Spec
+		})
 		time.Sleep(10 * time.Minute)
 		if got := w.contents(); !strings.Contains(got, "moved.example") || strings.Contains(got, "refused.example") {
 			t.Errorf("while the new DNSForwarding is refused: %s", got)

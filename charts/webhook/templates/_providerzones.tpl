@@ -1,5 +1,5 @@
-{{- /* Limits external-dns's provider to the zones of its views, because it otherwise reads and can change all zones of the account. A filter
-in the values is kept. Other images have no common setting for a filter. */ -}}
+{{- /* Limits external-dns's provider to the zones of its views, because it otherwise reads and can change all zones of the account.
+A filter in the values is kept. Other images have no common setting for a filter. */ -}}
 {{- define "webhook.limitProviders" -}}
 {{- $providers := deepCopy (.Values.providers | default dict) -}}
 {{- range $name, $provider := $providers -}}
