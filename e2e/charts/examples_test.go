@@ -99,6 +99,7 @@ func otherServices() answers {
 		"_dmarc":        "TXT v=DMARC1; p=reject",
 		"s1._domainkey": "CNAME s1._domainkey.example.net",
 		"autodiscover":  "CNAME autodiscover.example.net",
+		"files":         "A 198.51.100.9",
 		"status":        "CNAME status.example.net",
 	}
 }

@@ -21,7 +21,7 @@ type Classic struct {
 	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"DNS service that has the zones: ${backends}."`
 	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public IPv4 address. Without it nothing is rewritten."`
 	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
-	KeepAliases           bool     `name:"keep-aliases" help:"Keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the zones, instead of publishing the custom address."`
+	KeepAliases           bool     `name:"keep-aliases" help:"Keep the public addresses of a DNSEndpoint, and the CNAME of a DNSEndpoint or an ExternalName Service that points outside the zones, instead of publishing the custom address."`
 	CustomTTL             TTL      `name:"custom-ttl" env:"CUSTOM_TTL,RECORD_TTL" default:"300" placeholder:"TTL" help:"TTL of the records, in seconds, or with a unit like 5m."`
 	ExclusiveNames        *bool    `name:"exclusive-names" negatable:"" help:"A name belongs to the namespace that had it first (default true)."`
 	ExcludeIngressClasses []string `name:"exclude-ingress-class" default:"nginx-internal" placeholder:"CLASS" help:"Ingress class whose names keep their own addresses; several with commas, none with an empty value."`

@@ -6,7 +6,8 @@ import (
 )
 
 // An alias is a CNAME that the author of a DNSEndpoint or of an ExternalName Service has written, usually for another provider's service.
-// The host name in the status of a load balancer is no alias: it stands for the object's own addresses.
+// The host name in the status of a load balancer is no alias: it stands for the object's own addresses. The public addresses of a
+// DNSEndpoint are treated like an alias, because they are also written for a server elsewhere.
 
 // keptAlias returns the outcome that publishes the alias instead of the target of o.
 func (o *outcome) keptAlias() outcome {
@@ -33,7 +34,10 @@ func (req *requestInView) keepsAlias(rule *rule) certainty {
 		}
 	}
 	isRewritten := func(target string) bool {
-		return isAddress(target) || isHostName && !req.host.run.isForeign(req.view, target)
+		if isAddress(target) { // an address in nat belongs to the cluster, even if it is public
+			return !rule.keepAliases || req.claim.Kind != "crd" || isPrivate(target) || rule.answer.nat != nil
+		}
+		return isHostName && !req.host.run.isForeign(req.view, target)
 	}
 	if len(targets) == 0 || slices.ContainsFunc(targets, isRewritten) {
 		return no

@@ -33,6 +33,8 @@ func TestAliases(t *testing.T) {
 		"an ExternalName Service":           {"service", "ExternalName", wwwHost, foreignAlias, withKeepAliases},
 		"an address with an underscore":     {"crd", "", dkimHost, "A 10.0.0.1", never},
 		"an address":                        {"crd", "", wwwHost, "A 10.0.0.1", never},
+		"a public address":                  {"crd", "", wwwHost, "A 198.51.100.9", withKeepAliases},
+		"the public address of a Service":   {"service", "ExternalName", wwwHost, "A 198.51.100.9", never},
 		"a name of the zone":                {"crd", "", wwwHost, "CNAME ingress.example.org", never},
 		"a name of the cluster":             {"service", "ExternalName", wwwHost, "CNAME web.shop.svc.cluster.local", never},
 		"a name for private use":            {"crd", "", wwwHost, "CNAME ip-10-0-0-1.ec2.internal", never},

@@ -49,7 +49,7 @@ type Rule struct {
 	KeepIPv6           bool `yaml:"keepIPv6" help:"publish the public IPv6 addresses of an object that has some, instead of the target's; only with rewrite"`
 	// These fields are omitted from JSON if they are false, so that they do not change the stored fingerprints of other configurations.
 	EvenWithoutObject bool `yaml:"evenWithoutObject" json:",omitempty" help:"also publish the names in match.hosts if no object requests them; only with rewrite"`
-	KeepAliases       bool `yaml:"keepAliases" json:",omitempty" help:"keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the view's zones; only with rewrite"`
+	KeepAliases       bool `yaml:"keepAliases" json:",omitempty" help:"keep the public addresses of a DNSEndpoint, and the CNAME of a DNSEndpoint or an ExternalName Service that points outside the view's zones; only with rewrite"`
 }
 
 // Share defines how a name is shared with other clusters.

@@ -83,4 +83,5 @@ spec:
     - {dnsName: example.org, recordType: MX, targets: [10 mx.example.net]}
     - {dnsName: _dmarc.example.org, recordType: TXT, targets: [v=DMARC1; p=reject]}
     - {dnsName: s1._domainkey.example.org, recordType: CNAME, targets: [s1._domainkey.example.net]}
+    - {dnsName: files.example.org, recordType: A, targets: [198.51.100.9]}
     - {dnsName: autodiscover.example.org, recordType: CNAME, targets: [autodiscover.example.net]}
