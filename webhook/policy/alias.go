@@ -27,7 +27,7 @@ func (req *requestInView) keepsAlias(rule *rule) certainty {
 	}
 
 	// Flags of external-dns can replace the object's own targets, so the reported ones must be aliases, too.
-	targets := slices.Clip(req.targets)
+	targets := slices.Concat(req.targets, req.unclaimed)
 	for _, rc := range req.host.reported {
 		if rc.isAddressOrCNAME() && req.isInLabelOf(rc) {
 			targets = append(targets, rc.targets...)

@@ -2,12 +2,10 @@ package policy
 
 import (
 	"iter"
-	"net/netip"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
@@ -84,10 +82,7 @@ func (req *requestInView) isInternal(o *outcome) bool {
 			values = append(values, published.Targets...)
 		}
 	}
-	return slices.ContainsFunc(values, func(value string) bool {
-		address, err := netip.ParseAddr(value)
-		return err == nil && privateip.Is(address) && req.view.addresses.allows(value)
-	})
+	return slices.ContainsFunc(values, func(value string) bool { return isPrivate(value) && req.view.addresses.allows(value) })
 }
 
 // hasUnknownViews reports whether the name is held in the view, because the views of the object are unknown. A local view cannot hold a
