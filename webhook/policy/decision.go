@@ -52,7 +52,7 @@ type Detail struct {
 	Refused  []Refusal   // the claims that are not allowed to use the host
 	Dropped  []claim.Ref // the objects that the view drops, although it publishes the host for another one
 	Paused   bool        // the host is held by the annotation webhook-pause
-	InNoView string      // a warning that annotations leave the host in no view, although the rules alone would publish it in this one
+	InNoView string      // a warning that annotations leave the host in no view, although the rules alone publish it in this one
 	// Suspicious means that the host is held by an edit of the configuration that looks like a mistake.
 	Suspicious bool
 	// AwaitsObject means that the host is held for an incomplete object. The caller decides how long its records stay.

@@ -24,6 +24,7 @@ type host struct {
 	claims     []*claim.Claim // the claim of each request
 	holdReason string         // why the host must be held in all views that do not exclude it
 	isLagging  bool           // see Detail.IsLagging
+	inNoView   string         // see Detail.InNoView
 	ignored    []string       // messages about ignored annotations and classes
 	refused    []Refusal      // the claims that may not use the host
 

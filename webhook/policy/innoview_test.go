@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -14,9 +16,6 @@ func inNoViewWarnings(r policy.Result) string {
 	for _, d := range r.Decisions {
 		if d.Detail != nil && d.Detail.InNoView != "" {
 			all = append(all, d.View+": "+d.Detail.InNoView)
-		}
-		if d.Detail != nil && len(d.Detail.Ignored) > 0 {
-			all = append(all, d.View+" ignores: "+strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
 	return strings.Join(all, "\n")
@@ -32,19 +31,15 @@ func TestAnAnnotationThatLeavesANameInNoViewIsAWarning(t *testing.T) {
 	}{
 		{
 			"the rules of the view drop the object", "nginx-internal", "www.example.org", []string{view, "public"},
-			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
+			`internal: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
 		},
 		{
-			"only the cause is ignored", "nginx-internal", "www.example.org", []string{view, "public", target, "10.0.0.7"},
-			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
-		},
-		{
-			"a public answer is not kept", "nginx-internal", "www.example.org", []string{view, "public", target, "hub"},
+			"only the cause is named", "nginx-internal", "www.example.org", []string{view, "public", target, "hub"},
 			`internal: webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 1)`,
 		},
 		{
 			"the view lacks the zone", "nginx", "www.corp.example", []string{view, "public"},
-			`internal ignores: webhook-view "public" of ingress/a/www leaves the name in no view`,
+			`internal: webhook-view "public" of ingress/a/www leaves the name in no view`,
 		},
 		{
 			"no view allows the target", "nginx", "www.example.net", []string{target, "10.0.0.1"},
@@ -75,6 +70,38 @@ func TestAnAnnotationThatLeavesANameInNoViewIsAWarning(t *testing.T) {
 			facts := policy.Facts{Claims: objects(annotated(ingress("a/www", c.class, c.host, "10.0.0.1"), c.annotations...)), Published: records()}
 			if got := inNoViewWarnings(adjust(t, config, facts, ep(c.host+" A 10.0.0.1", from("ingress/a/www")))); got != c.want {
 				t.Errorf("got the warnings %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestAnAnnotationThatCannotBeMetLeavesAnInternalName(t *testing.T) {
+	const host = "www.example.org"
+	published := func(address, view string) *endpoint.Endpoint {
+		return ep(host+" A "+address, id(view), from("ingress/a/www"))
+	}
+	for name, c := range map[string]struct {
+		class, view    string
+		isLocal        bool
+		existing, want []*endpoint.Endpoint
+	}{
+		"it follows its address": {
+			"nginx-internal", "public", false, eps(published("10.0.0.9", "internal")), eps(published("10.0.0.1", "internal")),
+		},
+		"a new name is not published": {"nginx-internal", "public", false, nil, nil},
+		"except in a local view":      {"nginx-internal", "public", true, nil, eps(published("10.0.0.1", "internal"))},
+		"a public name goes":          {"nginx", "internal", false, eps(published("203.0.113.10", "public")), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := splitHorizon()
+			config.Views[1].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"nginx"}}, Action: policy.Drop}}
+			facts := policy.Facts{
+				Claims:    objects(annotated(ingress("a/www", c.class, host, "10.0.0.1"), newer+"webhook-view", c.view)),
+				Published: records(c.existing...), Local: func(view string) bool { return c.isLocal && view == "internal" },
+			}
+			got := adjust(t, config, facts, ep(host+" A 10.0.0.1", from("ingress/a/www")))
+			if same(t, got.Endpoints, c.want); inNoViewWarnings(got) == "" {
+				t.Error("got no warning")
 			}
 		})
 	}

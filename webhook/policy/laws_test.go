@@ -290,7 +290,12 @@ func (s scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.R
 		}
 		inView := func(all []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
 			for _, e := range all {
-				if e.SetIdentifier == v.Name {
+				// Only an existing name stays if the other views cannot meet its annotation.
+				isKeptForOthers := func(d policy.Decision) bool {
+					return d.View == v.Name && d.Host == e.DNSName && d.Detail != nil && d.Detail.InNoView != "" &&
+						len(s.facts().Published(v.Name, d.Host)) > 0
+				}
+				if e.SetIdentifier == v.Name && !slices.ContainsFunc(slices.Concat(single.Decisions, r.Decisions), isKeptForOthers) {
 					out = append(out, e)
 				}
 			}

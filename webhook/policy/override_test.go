@@ -216,8 +216,7 @@ func TestViewOverride(t *testing.T) {
 	}{
 		{"one of two", www(newer+"webhook-view", "internal"), eps(ep("www.example.org A 10.0.0.1", id("internal"), from("ingress/a/www")))},
 		{"a rule's drop has priority", annotated(ingress("a/www", "nginx-internal", "www.example.org", "10.0.0.1"),
-			newer+"webhook-view", "public", newer+"webhook-target", "keep"),
-			eps(ep("www.example.org A 10.0.0.1", id("internal"), from("ingress/a/www")))},
+			newer+"webhook-view", "public", newer+"webhook-target", "keep"), nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			same(t, adjust(t, splitHorizon(), policy.Facts{Claims: objects(tt.claim)}, in).Endpoints, tt.want)

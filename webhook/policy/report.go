@@ -67,7 +67,7 @@ func (hv *hostInView) noteDropBySetID(decided *verdict) {
 func (h *host) detailOf(decided *verdict) *Detail {
 	hasMessage := decided.reason != "" || decided.conflict != "" || decided.chosen != "" || decided.failing != "" || decided.note != ""
 	listsObjects := len(h.ignored) > 0 || len(h.refused) > 0 || len(decided.dropped) > 0
-	if !hasMessage && !listsObjects {
+	if !hasMessage && !listsObjects && h.inNoView == "" {
 		return nil
 	}
 	return &Detail{
@@ -80,6 +80,7 @@ func (h *host) detailOf(decided *verdict) *Detail {
 		Refused:  h.refused,
 		Dropped:  decided.dropped,
 		Paused:   decided.isPaused,
+		InNoView: h.inNoView,
 
 		Suspicious:   decided.isSuspicious,
 		AwaitsObject: decided.holds == awaitsObject,

@@ -9,8 +9,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// Annotations that leave a name in no view cannot be met, and must not cost the working name. So the views with an internal answer ignore
-// them. The others obey, because the user may want to end a public name.
+// Annotations that leave a name in no view cannot be met, and must not cost the working name. So a view that already has an internal answer
+// ignores them, and so does a local view that would have one. The others obey, because the user may want to end a public name.
 
 // withoutUnmetPlacements returns the host as it is without its annotations, if these leave it in no view. Otherwise it returns nil.
 func (h *host) withoutUnmetPlacements(entries []entry) *host {
@@ -31,7 +31,7 @@ func (h *host) withoutUnmetPlacements(entries []entry) *host {
 		}
 	}
 	plain := without(names...)
-	plain.ignored = append(plain.ignored, h.inNoViewWarning(names, decisions))
+	plain.inNoView = h.inNoViewWarning(names, decisions)
 	return plain
 }
 
@@ -64,9 +64,10 @@ func (req *requestInView) mayBePublished() bool {
 	return !req.refused && req.ruling(typ).Result != retention.Excluded
 }
 
-// staysInternal reports whether the view may publish the object, and then gives it an internal answer.
+// staysInternal reports whether the view may continue to publish the object, and then gives it an internal answer.
 func (req *requestInView) staysInternal() bool {
-	return req.mayBePublished() && req.isInternal(&req.ruleOutcomes(maybe, nil)[0])
+	mayExist := req.host.run.isLocal(req.view.name) || len(req.host.published(req.view)) > 0
+	return mayExist && req.mayBePublished() && req.isInternal(&req.ruleOutcomes(maybe, nil)[0])
 }
 
 // isInternal reports whether the answer of an outcome is evidently not meant for the Internet.

@@ -121,7 +121,7 @@ func TestWhichViewsASetIdentifierLeaves(t *testing.T) {
 		"webhook-view names the other view": {
 			otherView: internalView,
 			objects:   "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal, DNS/webhook-view: public}}",
-			reported:  "ingress/a/x 10.0.0.1 #internal", says: "leaves the name in no view", want: "ingress/a/x 10.0.0.1 #internal",
+			reported:  "ingress/a/x 10.0.0.1 #internal", says: "leaves the name in no view",
 		},
 		"its object has no address": {
 			rules: evenWithout, otherView: internalView,

@@ -52,8 +52,8 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		check(t, "owners", third.owners(), "spoke-1 2 running 1.2.3", "spoke-2 1 running 1.2.3", "spoke-3 1 unknown")
 		check(t, "names of spoke-1 in both views", fmt.Sprint(third.rig.Names(view.Query{Owner: "spoke-1"}).Found), "3")
 		check(t, "hosts", strings.Join(third.rig.Hosts(), " "), "old.example.org shop.example.org wiki.example.org www.example.org")
-		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply") - before; n < 6 || n > 8 {
-			t.Errorf("%v heartbeats were written in two hours, want 6 to 8", n)
+		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply") - before; n < 4 || n > 5 {
+			t.Errorf("%v heartbeats were written in two hours, want 4 or 5", n)
 		}
 
 		second.deleteIngresses()            // its heartbeat goes with its last name

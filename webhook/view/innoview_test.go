@@ -26,13 +26,11 @@ func TestUsersAreWarnedIfAnAnnotationLeavesANameInNoView(t *testing.T) {
 	dns.synchronize(t) // unlike a normal exclusion, the warning is repeated
 
 	const want = "leaves the name in no view (view public: drop by rule 1)"
-	isWarning := func(n view.Notice) bool {
-		return n.State == view.Published && n.View == "internal" && strings.HasSuffix(n.Why, want)
-	}
+	isWarning := func(n view.Notice) bool { return n.InNoView && n.View == "internal" && strings.HasSuffix(n.Why, want) }
 	if !slices.ContainsFunc(notices, isWarning) {
 		t.Errorf("got the notices %+v, want a warning with %q", notices, want)
 	}
-	if n := dns.rig.Explain("wiki.example.org")[1]; n.State != view.Published || !strings.HasSuffix(n.Why, want) {
-		t.Errorf("got %+v, want the working internal name with the warning %q", n, want)
+	if n := dns.rig.Explain("wiki.example.org")[1]; n.State != view.Dropped || !strings.HasSuffix(n.Why, want) || n.InNoView != n.Why {
+		t.Errorf("got %+v, want an excluded name with the warning %q", n, want)
 	}
 }

@@ -24,7 +24,7 @@ type Notice struct {
 
 	Situation Situation // "" if the notice is only a remark
 	Until     time.Time // the end of Delayed, if it is known
-	InNoView  bool      // with the state Dropped: a warning that annotations leave the name in no view
+	InNoView  bool      // a warning that annotations leave the name in no view
 }
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone or view, or are newly excluded by a rule.
@@ -45,8 +45,12 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		case d.Action == policy.Hold:
 			notifyObjects(d, Held, NeedsCorrection, d.Detail.Reason)
 		case d.Detail.InNoView != "":
+			state := Dropped
+			if d.Action != policy.Drop && d.Rule != policy.NoAddress {
+				state = Published
+			}
 			for _, c := range d.Claims {
-				notices = append(notices, Notice{Object: c.Ref, View: d.View, Host: d.Host, State: Dropped, Why: d.Detail.InNoView, InNoView: true})
+				notices = append(notices, Notice{Object: c.Ref, View: d.View, Host: d.Host, State: state, Why: d.Detail.InNoView, InNoView: true})
 			}
 		case len(d.Detail.Ignored) > 0 && d.Action != policy.Drop:
 			notifyObjects(d, Published, "", strings.Join(d.Detail.Ignored, "; "))

@@ -205,7 +205,7 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return r.subjectOfUnrequested(c, v, host), why
 	case state == Published && r.result.contested[hostKey{v.Name, host}] != "":
 		return warningOf(report.Contested, report.Brief), why
-	case state == Published && (d.conflict != "" || len(d.ignoredSettings) > 0):
+	case state == Published && (d.conflict != "" || len(d.ignoredSettings) > 0 || d.inNoView != ""):
 		return warningOf(report.Doubtful, report.Brief), why
 	case exists && r.changedBetween(v.Name, host, r.since, r.listedAt):
 		return report.Subject{Reason: report.Published, Level: report.Changed}, ""

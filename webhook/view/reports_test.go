@@ -160,7 +160,7 @@ func TestAMistakeInAnAnnotationGetsAWarning(t *testing.T) {
 			"shop NameDoubtful www.example.org: published in view internal: ", "shop NameDoubtful www.example.org: published in view public: ",
 		}},
 		{"nginx", "webhook-view", "public", []string{
-			"shop NameDoubtful www.example.org: published in view internal: ",
+			"shop NameDoubtful www.example.org: excluded by a rule in view internal: ",
 			"shop NameDropped www.example.org: excluded by a rule in view public: ",
 		}},
 	}

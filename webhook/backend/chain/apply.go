@@ -154,7 +154,11 @@ func (a *applyCall) startInBackground(ctx context.Context) (done <-chan error, s
 func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 	a.cancelRepairs() // those of earlier calls, for names that are now deleted
 	began := time.Now()
-	listing, err := a.backend.recentListing(ctx, began)
+	since := began
+	if !slices.ContainsFunc(a.all, isMoreThanRenewal) {
+		since = began.Add(-a.backend.lifetime())
+	}
+	listing, err := a.backend.recentListing(ctx, since)
 	if err != nil {
 		a.progress.Store(&progress{untried: a.all, stopReason: err, noResults: true})
 		return nil
@@ -164,6 +168,12 @@ func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 	r := a.registerRepair()
 	r.try(background, began)
 	return r
+}
+
+// isMoreThanRenewal reports whether a change is anything but the update of a heartbeat. That is not worth a listing, because nobody else
+// writes a heartbeat while it is renewed.
+func isMoreThanRenewal(c backend.Change) bool {
+	return c.Old == nil || c.New == nil || !backend.Reserved(c.New.Name)
 }
 
 // run sends the changes until ctx ends. A running request continues until background ends.

@@ -114,12 +114,12 @@ views:
 `
 	inNoView := ingressOf("a/www", "dns/webhook-view: public", "internal")
 	checkPullRequests(t, map[string]pullRequest{
-		"the name is deleted": {
+		"the internal name stays": {
 			config:  config,
 			old:     ingressOf("a/www", noAnnotations, "internal"),
 			changed: inNoView,
 			status:  exitUnpublished,
-			want:    []string{warning, "1 to delete", "1 in no view because of an annotation"},
+			want:    []string{warning, "No record would change", "1 with an annotation that no view can meet"},
 		},
 		"the name is new": {config: config, changed: inNoView, status: exitUnpublished, want: []string{warning}},
 		"as before":       {config: config, old: inNoView, changed: inNoView, status: exitUnchanged, want: []string{"as before this change"}},

@@ -145,7 +145,7 @@ func (r *intentRun) expectConfirmation(namespace string, listed, confirmed []nam
 			}
 			e.mayBeBlocked, e.mustStay = false, ""
 			released = append(released, e)
-		case slices.Contains(listed, e.name) && e.mayBeBlocked:
+		case slices.Contains(listed, e.name) && e.mayBeBlocked && e.reason != isPaused:
 			e.mustStay = "it awaited a confirmation, and only other names were confirmed"
 		}
 	}

@@ -127,7 +127,7 @@ func (p *Plan) unchanged() string {
 		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))
 	}
 	if n := p.count((*Name).isInNoView); n > 0 {
-		parts = append(parts, fmt.Sprintf("%d in no view because of an annotation", n))
+		parts = append(parts, fmt.Sprintf("%d with an annotation that no view can meet", n))
 	}
 	if len(parts) == 0 {
 		return ""

@@ -48,7 +48,7 @@ func (p *Plan) writeView(b *strings.Builder, v *View, all bool) {
 	unchanged, dropped := 0, 0
 	for j := range v.Names {
 		n := &v.Names[j]
-		isOrdinary := n.Action == Keep && !n.hasIgnoredSettings() && !n.Notable
+		isOrdinary := n.Action == Keep && !n.hasIgnoredSettings() && !n.isInNoView() && !n.Notable
 		switch {
 		case n.isExcludedByExternalDNS() && !all: // only the summary counts it
 		case isOrdinary && !all:

@@ -10,8 +10,9 @@ import (
 const (
 	// ReadInterval is how often an Announcer needs a listing of its zone.
 	ReadInterval = 5 * time.Minute
-	// ShortestInterval is the age before which no heartbeat of an installation is renewed.
-	ShortestInterval = 15 * time.Minute
+	// ShortestInterval is the age before which no heartbeat of an installation is renewed. A shorter one would make more requests to
+	// an idle provider than external-dns does.
+	ShortestInterval = 25 * time.Minute
 )
 
 // Announcer decides when an installation writes its own heartbeat to a zone. The first cluster with an owner ID keeps the TXT record.
@@ -73,7 +74,7 @@ func (a *Announcer) Attempted(now time.Time) {
 	a.retryAt = now.Add(time.Minute)
 }
 
-// intervalOf returns the time between two heartbeats: 15 to 20 minutes, so that clusters that start together do not write together.
+// intervalOf returns the time between two heartbeats: 25 to 30 minutes, so that clusters that start together do not write together.
 func intervalOf(owner string) time.Duration {
 	hash := sha256.Sum256([]byte(owner))
 	jitter := time.Duration(hash[0]) * time.Second // 0 to 255 seconds
