@@ -36,10 +36,11 @@ func (r *restore) end(now time.Time) {
 }
 
 // showsAllObjects reports whether an Adjust has found an object for each record, so that no restore needs to be awaited. If the owner ID
-// is not configured, only an Apply shows which records are ours.
+// is not configured, only an Apply shows which records are ours. Zones that are found, such as DNSZones, may be restored later, too.
 func (a *adjusting) showsAllObjects(kept retained) bool {
 	isHeld := func(d policy.Decision) bool { return d.Action == policy.Hold }
-	knowsRecords := a.registry.UsesTXTRecords() && a.registry.Owner() != "default" && !a.snapshot.Zoning.HasUnused()
+	knowsZones := a.facts.config.Found == nil && !a.snapshot.Zoning.HasUnused()
+	knowsRecords := knowsZones && a.registry.UsesTXTRecords() && a.registry.Owner() != "default"
 	return knowsRecords && len(kept.reviewed) == 0 && len(a.known.Holders) == 0 && !slices.ContainsFunc(a.special, isHeld)
 }
 

@@ -364,6 +364,16 @@ func excludedHistories() map[string]*history {
 			withObjects(public, ingress("o2", www, "203.0.113.10").ofClass("nginx-internal")).
 			then(beginExternalDNSLag(), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
 
+		"a default target is no alias, whichever object its label names": withRules(
+			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepAliases: true}).
+			where(forcesDefaultTarget).
+			where(func(h *history) {
+				h.Config.Targets["hub"] = policy.Target{NAT: map[string]string{"198.51.100.0/24": "198.19.2.0/24"}}
+			}).
+			withSources("crd").
+			withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd").excluded(), ingress("o2", www, "lb.example.net").ofKind("crd")).
+			then(step{Wait: 2 * time.Minute}),
+
 		"a dropped object does not replace the default target": withoutRules().
 			where(forcesDefaultTarget).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
