@@ -85,6 +85,12 @@ func (d *difference) isApex(k backend.Key) bool {
 	return k.Type == "SOA" || isApexNS
 }
 
+// ownerOf returns the external-dns that an RRset must be left to, or nil.
+func (d *difference) ownerOf(k backend.Key) *Owned {
+	isForeign := d.live[k] != nil && !d.ours(k)
+	return d.owners.conflict(k, isForeign)
+}
+
 // keepOrDelete handles an existing RRset that is not wanted.
 func (d *difference) keepOrDelete(set *backend.RRset) {
 	if d.wanted[set.Key] != nil || d.isApex(set.Key) {
@@ -94,7 +100,7 @@ func (d *difference) keepOrDelete(set *backend.RRset) {
 		d.kept[set.Name] = append(d.kept[set.Name], set.Key)
 		return
 	}
-	if owned := d.owners.find(set.Key); owned != nil {
+	if owned := d.ownerOf(set.Key); owned != nil {
 		d.conflicts[set.Key] = owned
 		d.kept[set.Name] = append(d.kept[set.Name], set.Key)
 		return
@@ -121,7 +127,7 @@ func (d *difference) checkNameIsFree(key backend.Key) error {
 	if d.isApex(key) { // always ours
 		return nil
 	}
-	if owned := d.owners.find(key); owned != nil {
+	if owned := d.ownerOf(key); owned != nil {
 		return owned
 	}
 	for _, other := range d.kept[key.Name] {

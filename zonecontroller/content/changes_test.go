@@ -46,6 +46,7 @@ func TestChangesKeepForeignRecords(t *testing.T) {
 	other := set("www.example.org", "A", 300, "192.0.2.2")
 	alias := set("www.example.org", "CNAME", 300, "host.example.net")
 	ownership := set("a-www.example.org", "TXT", 300, heritage)
+	mail, untyped := set("www.example.org", "MX", 300, "10 mail.example.net"), set("www.example.org", "TXT", 300, heritage)
 	sets := func(s ...backend.RRset) []backend.RRset { return s }
 	for name, c := range map[string]struct {
 		wanted, live []backend.RRset // besides those of ownSets
@@ -88,6 +89,14 @@ func TestChangesKeepForeignRecords(t *testing.T) {
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
 		"of another type": {wanted: sets(set("www.example.org", "AAAA", 300, "2001:db8::1")), live: sets(www, ownership),
 			want: []string{`www.example.org AAAA +300["2001:db8::1"]`}},
+		"mail beside an ownership record without a type": {wanted: sets(mail), live: sets(www, untyped),
+			want: []string{`www.example.org MX +300["10 mail.example.net"]`}},
+		"our mail beside an ownership record without a type": {live: sets(www, mail, untyped), ours: "www.example.org MX",
+			want: []string{`www.example.org MX -300["10 mail.example.net"]`}},
+		"mail that an ownership record without a type may describe": {wanted: sets(mail), live: sets(mail, untyped),
+			conflicts: map[string]string{"www.example.org MX": "belongs to external-dns"}},
+		"mail beside a foreign text": {wanted: sets(mail), live: sets(set("www.example.org", "TXT", 300, "verification=1")),
+			want: []string{`www.example.org MX +300["10 mail.example.net"]`}},
 		"an ownership record of ours": {live: sets(www, ownership), ours: "www.example.org A; a-www.example.org TXT",
 			want: []string{"a-www.example.org TXT -300" + fmt.Sprintf("[%q]", heritage), `www.example.org A -300["192.0.2.1"]`}},
 		"a delegation of ours": {live: sets(set("child.example.org", "NS", 300, "ns.example.net")),

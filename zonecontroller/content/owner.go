@@ -24,6 +24,15 @@ func (o *owners) find(k backend.Key) *Owned {
 	return nil
 }
 
+// conflict is like find, for an RRset that an object requests or has published. An ownership record without a type describes the
+// addresses or the alias at its name. It only conflicts with another type if external-dns may have created that RRset.
+func (o *owners) conflict(k backend.Key, isForeign bool) *Owned {
+	if isForeign || isAddressType(k.Type) || k.Type == "CNAME" {
+		return o.find(k)
+	}
+	return o.byKey[k]
+}
+
 // forKey returns the same ownership for a specific RRset.
 func (o *Owned) forKey(k backend.Key) *Owned { return &Owned{Key: k, Text: o.Text, Owner: o.Owner} }
 
