@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -179,7 +180,8 @@ func soaValue(s *v1alpha1.SOA, faults *faultList) string {
 	}
 	return rfc2136.SOA{
 		MName: mname, RName: rname, Serial: uint32(serial),
-		Refresh: uint32(s.Refresh), Retry: uint32(s.Retry), Expire: uint32(s.Expire), Minimum: uint32(s.NegativeTTL),
+		Refresh: uint32(cmp.Or(s.Refresh, v1alpha1.DefaultRefresh)), Retry: uint32(cmp.Or(s.Retry, v1alpha1.DefaultRetry)),
+		Expire: uint32(cmp.Or(s.Expire, v1alpha1.DefaultExpire)), Minimum: uint32(s.NegativeTTL),
 	}.Value()
 }
 

@@ -44,7 +44,7 @@ func (r *reconciliation) applyCheckpoint(c *checkpoint.Checkpoint) {
 	}
 	for _, s := range saved.Servers {
 		if state := z.servers[serverName(&v1alpha1.ZoneServer{Name: s.Name})]; state != nil {
-			state.location = s.Location
+			state.location, state.ownsApex = s.Location, s.OwnsApex
 		}
 	}
 	if lacksStatus(r.zone) {
@@ -64,7 +64,7 @@ func (z *zoneState) restoreServers(saved []checkpoint.Server, now time.Time) {
 	z.addServers(statuses)
 	for i := range statuses {
 		s := z.servers[serverName(&statuses[i])]
-		s.since, s.location = now, saved[i].Location
+		s.since, s.location, s.ownsApex = now, saved[i].Location, saved[i].OwnsApex
 		if s.role == v1alpha1.Primary {
 			z.noteSerial(s.serial)
 		}
@@ -93,7 +93,7 @@ func (r *reconciliation) recallServers(ctx context.Context, zones []v1alpha1.DNS
 }
 
 func (s *serverState) forCheckpoint() checkpoint.Server {
-	return checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
+	return checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location, OwnsApex: s.ownsApex}
 }
 
 func serversOf(saved []checkpoint.Server) []v1alpha1.ZoneServer {

@@ -18,6 +18,8 @@ type plan struct {
 	withheld  map[backend.Key]error // not published, because another program has created the RRset on a primary
 	takenOver []backend.Key         // in the ledger, but now managed by another program
 	compared  bool                  // the plan was compared with the content of at least one server
+
+	foreignApex []backend.RRset // the content of a server whose SOA and NS records we have not created, or nil
 }
 
 // ours reports whether we publish an RRset, or have published it.
@@ -54,7 +56,8 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 		contents = append(contents, source) // it is compared in place of a primary, but the changes for it are not used
 	}
 
-	p, changes := r.compareUntilStable(childZones(r.below, selected), contents)
+	r.noteOwnApexes(readable)
+	p, changes := r.compareUntilStable(childZones(r.below, selected), contents, r.foreignApex(readable, source))
 
 	renames := p.moves(r.state.owners.versions) // the old and the new RRset of each DNSRecord whose name or type has changed
 	for i, s := range readable {
@@ -74,11 +77,13 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 
 // compareUntilStable compares the desired RRsets with the servers. The result can change what is desired: a DNSRecord that was renamed to
 // a name of another program keeps its published version. So the comparison is repeated until there are no more such corrections.
-func (r *reconciliation) compareUntilStable(children content.Below, contents [][]backend.RRset) (*plan, [][]backend.Change) {
+func (r *reconciliation) compareUntilStable(
+	children content.Below, contents [][]backend.RRset, foreignApex []backend.RRset,
+) (*plan, [][]backend.Change) {
 	history := r.state.owners.history(r.kept)
 	history.Foreign, history.Children = r.protectedFromTenants(contents), children
 	for {
-		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents)
+		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents, foreignApex)
 		if corrected := r.correctHistory(history, p, contents); !corrected {
 			return p, changes
 		}
@@ -101,7 +106,7 @@ func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backen
 	fresh := slices.Clone(marks)
 	for i := range sets {
 		key := sets[i].Key
-		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // always ours
+		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // see noteOwnApexes
 		if !zoneNS && p.ours(key) && !p.inLedger(key) {
 			fresh = append(fresh, key)
 		}
@@ -113,10 +118,16 @@ func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backen
 }
 
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
-func (r *reconciliation) compare(want *desired, contents [][]backend.RRset) (*plan, [][]backend.Change) {
+func (r *reconciliation) compare(want *desired, contents [][]backend.RRset, foreignApex []backend.RRset) (*plan, [][]backend.Change) {
 	inLedger := r.state.owners.has
-	want = want.withPrimaryAddress(content.PrimaryAddress(r.zone, want.sets, inLedger, contents...))
-	p := &plan{desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0, inLedger: inLedger}
+	address := content.PrimaryAddress(r.zone, want.sets, inLedger, contents...)
+	if content.KeepsNameServers(r.zone, foreignApex) {
+		want = want.withoutNameServers()
+		// These NS records need no placeholder, but may need an address that we have published.
+		address = slices.DeleteFunc(address, func(set backend.RRset) bool { return !inLedger(set.Key) })
+	}
+	want = want.withPrimaryAddress(address)
+	p := &plan{desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0, inLedger: inLedger, foreignApex: foreignApex}
 	changes := make([][]backend.Change, len(contents))
 	for i, live := range contents {
 		p.takenOver = append(p.takenOver, want.replacedPlaceholders(live)...)

@@ -223,8 +223,10 @@ func (r *reconciliation) initialContent(p *plan, foreign map[backend.Key]*backen
 		sets = append(sets, *set)
 	}
 	sets = slices.DeleteFunc(sets, func(s backend.RRset) bool { return len(s.Values) > maxValuesToFill })
-	sets = append(sets, content.PrimaryAddress(r.zone, sets, p.ours, p.sets)...)
-	soa := p.soa
+	if !content.KeepsNameServers(r.zone, p.foreignApex) {
+		sets = append(sets, content.PrimaryAddress(r.zone, sets, p.ours, p.sets)...)
+	}
+	soa := content.StatedSOA(r.zone, p.soa, p.foreignApex)
 	const noSOAFromServer = ""
 	value, err := content.SOA(soa.Values[0], noSOAFromServer, minSerial)
 	soa.Values = []string{value}

@@ -25,7 +25,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *desiredZoneSett
 	if p.rolledBack { // the primary has an older version of the zone than before
 		floor = nextSerial(floor) // secondaries may have the highest serial with other content
 	}
-	soaChanges, err := soaChange(p.live, &plan.soa, floor)
+	soaChanges, err := soaChange(p.live, new(plan.soaFor(p)), floor)
 	if err != nil {
 		p.failed[plan.soa.Key] = err
 	}

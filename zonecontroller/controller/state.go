@@ -90,6 +90,8 @@ type serverState struct {
 	restores      int            // how many loads have lost or changed foreign RRsets
 	evidenceAfter time.Time      // when a control channel that has not responded is asked for loads again
 
+	ownsApex bool // the controller has created the SOA and the NS records on this primary
+
 	location     checkpoint.Location
 	formerReadAt time.Time // when the zone was last requested from the server's former address
 	formerErr    error     // why that failed

@@ -167,7 +167,7 @@ func testDefaults(t *testing.T, api *stack.APIServer) {
 	}
 	got := fmt.Sprint(u.Object["spec"])
 	want := "map[nameServers:[map[hostname:ns1.example.net]] orphanAfter:1h serverSelector:map[matchLabels:map[dns:main]] " +
-		"soa:map[adminEmail:hostmaster@example.org expire:604800 negativeTTL:300 primaryNS:ns1.example.net refresh:3600 retry:600] " +
+		"soa:map[adminEmail:hostmaster@example.org primaryNS:ns1.example.net] " + // an existing zone keeps the times that are omitted
 		"ttl:300 zoneName:example.org]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

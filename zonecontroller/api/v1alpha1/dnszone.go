@@ -62,8 +62,8 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	TTL int64 `json:"ttl,omitempty"`
 
-	// NameServers are the zone's NS records, with glue for names inside the zone. Default: soa.primaryNS. If that name is inside the
-	// zone, specify its address in a DNSRecord.
+	// NameServers are the zone's NS records, with glue for names inside the zone. By default, an existing zone keeps its NS records,
+	// and a zone that the controller creates has soa.primaryNS. If that name is inside the zone, specify its address in a DNSRecord.
 	//
 	// +optional
 	// +listType=map
@@ -226,9 +226,10 @@ type RecordSelector struct {
 	MatchExpressions []metav1.LabelSelectorRequirement `json:"matchExpressions,omitempty"`
 }
 
-// SOA is a start of authority. Times are in seconds.
+// SOA is a start of authority. Times are in seconds. Their defaults apply to zones that the controller creates. An existing zone keeps
+// the times that are omitted.
 //
-// +kubebuilder:validation:XValidation:rule="self.expire > self.refresh",message="must be more than refresh, so that a secondary queries the primary again before the zone expires (RFC 1912 §2.2), for example 604800",fieldPath=".expire"
+// +kubebuilder:validation:XValidation:rule="(has(self.expire) ? self.expire : 604800) > (has(self.refresh) ? self.refresh : 3600)",message="must be more than refresh, so that a secondary queries the primary again before the zone expires (RFC 1912 §2.2), for example 604800",fieldPath=".expire"
 type SOA struct {
 	// PrimaryNS is the name of the primary server.
 	//
@@ -249,34 +250,32 @@ type SOA struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=4294967295
 	Serial *int64 `json:"serial,omitempty"`
-	// Refresh is how often secondaries poll for changes.
+	// Refresh is how often secondaries poll for changes. Default: 3600.
 	//
 	// +optional
-	// +kubebuilder:default=3600
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Refresh int64 `json:"refresh,omitempty"`
-	// Retry is how long secondaries wait after a failed refresh.
+	// Retry is how long secondaries wait after a failed refresh. Default: 600.
 	//
 	// +optional
-	// +kubebuilder:default=600
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Retry int64 `json:"retry,omitempty"`
-	// Expire is how long secondaries serve the zone without reaching a primary.
+	// Expire is how long secondaries serve the zone without reaching a primary. Default: 604800.
 	//
 	// +optional
-	// +kubebuilder:default=604800
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Expire int64 `json:"expire,omitempty"`
-	// NegativeTTL is how long resolvers cache negative answers (RFC 2308).
+	// NegativeTTL is how long resolvers cache negative answers (RFC 2308). Default: 300.
 	//
 	// +optional
-	// +kubebuilder:default=300
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=2147483647
 	NegativeTTL int64 `json:"negativeTTL"`
+	// NegativeTTLOmitted means that the object lacks negativeTTL, so that NegativeTTL has its default. See StatesNegativeTTL.
+	NegativeTTLOmitted bool `json:"-"`
 	// TTL of the SOA record, in seconds. Default: the zone's TTL.
 	//
 	// +optional

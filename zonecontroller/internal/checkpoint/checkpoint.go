@@ -67,6 +67,7 @@ type Server struct {
 	Role   v1alpha1.Role `json:"role"`
 	Serial uint32        `json:"serial,omitempty"` // a serial that the server has served; 0 if it has never served the zone
 	Location
+	OwnsApex bool `json:"ownsApex,omitempty"` // the controller has created the SOA and the NS records there
 }
 
 // Location is where a DNSServer last had the zone with all records.
