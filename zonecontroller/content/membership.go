@@ -40,7 +40,7 @@ func Members(z *v1alpha1.DNSZone) (contains func(*v1alpha1.DNSRecord) bool, err 
 	}
 
 	id := idOf(z)
-	deleted := z.DeletionTimestamp != nil
+	deleted := HasEnded(z)
 	return func(r *v1alpha1.DNSRecord) bool {
 		if zone := ZoneOf(r); zone.Name != "" {
 			return zone == id

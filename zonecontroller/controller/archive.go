@@ -136,6 +136,24 @@ func (f *foreignRecords) dropArchived(ctx context.Context, copies []archive.Copy
 	}
 }
 
+// dropOutdated deletes the copies of a zone that was left on a primary, once that primary is selected again and still has the zone.
+func (f *foreignRecords) dropOutdated(ctx context.Context, primaries []*primary) {
+	saved := f.state.owners.saved()
+	if len(saved.LastPrimaries) == 0 || len(completePrimaries(primaries)) == 0 {
+		return
+	}
+	copies, _, err := f.archive.Find(ctx, func(from archive.Origin) bool {
+		isOrigin := func(p *primary) bool { return serverIdentityOf(p.object) == from.Server }
+		return from.Ledger == saved.Ledger && slices.ContainsFunc(completePrimaries(primaries), isOrigin)
+	})
+	if err == nil && len(copies) > 0 {
+		err = f.archive.Drop(ctx, copies...)
+	}
+	if err != nil {
+		f.Log.Warn("outdated records stay in the archive until they expire", "zone", f.state.key, "error", err)
+	}
+}
+
 // expireArchive deletes expired copies until ctx ends.
 func (c *Controller) expireArchive(ctx context.Context) {
 	for sleep.For(ctx, time.Hour) == nil {

@@ -154,7 +154,7 @@ func catalogMembers(
 ) (members map[string]bool, producers map[types.NamespacedName]bool) {
 	members, producers = map[string]bool{}, map[types.NamespacedName]bool{}
 	for i := range zones {
-		if zones[i].DeletionTimestamp != nil {
+		if content.HasEnded(&zones[i]) {
 			continue
 		}
 		// A secondary that is no longer selected keeps the zone until it is released.

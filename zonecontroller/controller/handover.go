@@ -37,6 +37,7 @@ func (r *reconciliation) handOver(
 		want.keepPrimaries = true // the secondaries continue to transfer the zone from their current primaries
 	}
 
+	var abandoned []*leavingServer
 	whySecondariesStay := whyNotReplaced
 	primariesFirst := func(a, b *leavingServer) int { return cmp.Compare(a.role, b.role) }
 	for _, l := range slices.SortedStableFunc(slices.Values(leaving), primariesFirst) {
@@ -52,16 +53,17 @@ func (r *reconciliation) handOver(
 			if whyNotReplaced == nil { // the mistake is the only reason to keep the zone
 				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
 			}
-		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain: // forget the server, and leave the zone on it
-			delete(r.state.servers, l.name)
+		case deletedWithoutPrimary && l.hasServed(): // the DNSZone still requests the zone, and there is nothing to wait for
+			abandoned = append(abandoned, l)
 			continue
-		case deletedWithoutPrimary: // there is nothing to wait for
+		case deletedWithoutPrimary:
 		case l.role == v1alpha1.Primary:
 			err = l.handOverPrimary(ctx, plan, serving, whyNotReplaced)
 			if whySecondariesStay == nil && errors.As(err, new(keepError)) {
 				whySecondariesStay = keepError{fmt.Errorf("it keeps the zone as long as %s does", l.name)}
 			}
-		case !isObjectDeleted: // a deselected secondary; one whose DNSServer is deleted waits for no replacement
+		case !isObjectDeleted || !slices.ContainsFunc(selected, (*zoneServer).isWorking):
+			// A secondary whose DNSServer is deleted only waits if it may be the last server with the zone.
 			err = l.checkSecondaryReplaced(ctx, secondaries, whySecondariesStay)
 		}
 		if err == nil { // despite its other address, l can be one of the selected servers
@@ -71,10 +73,28 @@ func (r *reconciliation) handOver(
 			released = append(released, l)
 		}
 	}
+	r.abandon(ctx, abandoned)
 	for _, p := range serving {
 		r.state.noteSerial(p.serial)
 	}
 	return released, problems
+}
+
+func (s *zoneServer) isWorking() bool { return s.err == nil && s.serves() }
+
+// abandon forgets deleted DNSServers, and leaves the zone on their servers. It saves the RRsets of other programs if it can, because the
+// next primary may be another machine.
+func (r *reconciliation) abandon(ctx context.Context, servers []*leavingServer) {
+	if len(servers) == 0 {
+		return
+	}
+	if r.zone.Spec.DeletionPolicy != v1alpha1.Retain {
+		r.foreign.archiveLastCopies(ctx, servers)
+	}
+	for _, l := range servers {
+		r.Events.zone(r.zone, EventOrphaned, "DNSServer %s was deleted; its server keeps the zone, because no primary is selected", l.name)
+		delete(r.state.servers, l.name)
+	}
 }
 
 func allServers(primaries []*primary, secondaries []*zoneServer) []*zoneServer {

@@ -67,6 +67,7 @@ const (
 	EventNewKeys     = "NewKeys"     // a primary signs with keys that the parent zone cannot know
 	EventUnsigned    = "Unsigned"    // signing was switched off
 	EventKeysRemoved = "KeysRemoved" // TSIG keys have lost their access to the zone
+	EventUnconfirmed = "Unconfirmed" // the DNSZone was deleted, and its zone stays until a confirmation
 	EventRefused     = "ServersFailing"
 	EventNotAccepted = "NotAccepted"
 	EventRecord      = "NotPublished" // a record cannot be published

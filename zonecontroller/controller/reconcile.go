@@ -32,6 +32,7 @@ type reconciliation struct {
 	referencesDue time.Time // when new references to nothing count as applied; zero without any
 	kept          keptRecords
 	foreign       *foreignRecords
+	unconfirmed   []readiness // the problem of a deleted DNSZone whose zone stays
 }
 
 // task contains the fields that all steps need.
@@ -80,9 +81,12 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		r.reportUnread(err)
 		return reconcile.Result{}, err
 	}
-	if r.zone.DeletionTimestamp != nil {
+	switch {
+	case content.HasEnded(r.zone):
 		outcome, err = r.remove(ctx)
-	} else {
+	case r.zone.DeletionTimestamp != nil:
+		outcome, err = r.decideDeletion(ctx)
+	default:
 		outcome, err = r.serve(ctx)
 	}
 	c.opts.Metrics.reconciled(time.Since(r.now), err != nil, outcome.incomplete)
@@ -161,7 +165,7 @@ func (r *reconciliation) load(ctx context.Context) (err error) {
 	return errors.Join(r.recallServers(ctx, r.above), r.openCheckpoint(ctx))
 }
 
-// serve calls all steps for a zone that is not being deleted: it reads the specification and the servers, plans and
+// serve calls all steps for a zone that is not being removed: it reads the specification and the servers, plans and
 // publishes the changes, verifies the answers, and writes the statuses.
 func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	selected, fault := r.accept(ctx)
@@ -233,11 +237,12 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	mustRaiseSerial := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.foreign.dropArchived(ctx, source.archived, primaries)
+	r.foreign.dropOutdated(ctx, primaries)
 	r.foreign.noteLocations(primaries, secondaries)
 
 	// Save the checkpoint, and write the status.
 	problems := slices.Concat(
-		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
+		r.unconfirmed, plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
 	existingMarks, newMarks := copyMarks(plan, primaries)

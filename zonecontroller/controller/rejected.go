@@ -26,7 +26,11 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	}
 	r.setFalse(status, v1alpha1.Accepted, fault.Reason, message)
 	r.setFalse(status, v1alpha1.Ready, ReasonNotAccepted, message)
-	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
+	if len(r.unconfirmed) > 0 {
+		r.setTrue(status, v1alpha1.Degraded, ReasonHeld, r.unconfirmed[0].message)
+	} else {
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
+	}
 	before := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Accepted)
 	if isNewReason := before == nil || before.Reason != fault.Reason; isNewReason {
 		r.Events.zone(r.zone, EventNotAccepted, "%s", message)

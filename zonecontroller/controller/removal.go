@@ -85,12 +85,12 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 // release removes the zone from servers that are no longer selected. A zone that we did not create remains, without our records. It
 // reports whether the remaining servers must raise their serial above that of a removed primary. secondaries are those that stay.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
-	if r.zone.DeletionTimestamp != nil {
+	if content.HasEnded(r.zone) {
 		r.foreign.returnToParent(ctx, leaving)
 	}
 	r.foreign.archiveLastCopies(ctx, leaving)
 	hasParent := func(l *leavingServer) bool { return r.foreign.parentOn(l.name) != nil }
-	if r.zone.DeletionTimestamp != nil && !slices.ContainsFunc(leaving, hasParent) {
+	if content.HasEnded(r.zone) && !slices.ContainsFunc(leaving, hasParent) {
 		// Our records are deleted first, so that servers that still transfer the zone do not keep them.
 		withdrawRecords(ctx, leaving)
 		r.removeFromServers(ctx, leaving, secondaries)

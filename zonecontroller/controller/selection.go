@@ -107,7 +107,7 @@ func claimsOn(sameServer aliases, zones []v1alpha1.DNSZone) []content.Claim {
 		z := &zones[i]
 		isOnServer := sameServer.anyName(func(name types.NamespacedName) bool { return isOn(z, name) })
 		selected, err := chooseServers(z, sameServer)
-		selectsServer := err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0
+		selectsServer := err == nil && !content.HasEnded(z) && len(selected.servers) > 0
 		if isOnServer || selectsServer {
 			all = append(all, content.Claim{DNSZone: z, There: isOnServer})
 		}

@@ -98,7 +98,7 @@ func (f *foreignRecords) returnToParent(ctx context.Context, leaving []*leavingS
 	for _, l := range workingServers(leaving, v1alpha1.Primary) {
 		parent := f.parentOn(l.name)
 		losesZone := l.successor == nil && l.controlled()
-		if !losesZone || parent == nil || parent.Namespace != f.zone.Namespace || parent.DeletionTimestamp != nil {
+		if !losesZone || parent == nil || parent.Namespace != f.zone.Namespace || content.HasEnded(parent) {
 			continue
 		}
 		if err := f.copyToParent(ctx, l, parent); err != nil && classify(err) != notServed {

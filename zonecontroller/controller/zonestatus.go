@@ -146,7 +146,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, advice
 
 	// Degraded means that the zone is served, but not as specified. If no server serves it, Ready already says so.
 	all := slices.Concat(servers.failing, problemMessages, servers.underway)
-	isServed := serving > 0 || servers.kept
+	isServed := serving > 0 || servers.kept || len(r.unconfirmed) > 0
 	if len(all) > 0 && isServed {
 		r.setTrue(status, v1alpha1.Degraded, problemReason, strings.Join(all, "; "))
 	} else {

@@ -157,8 +157,9 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('168h')",messageExpression="'\"' + self + '\": must be a time from 0s to 168h, for example 1h'"
 	OrphanAfter *metav1.Duration `json:"orphanAfter,omitempty"`
 
-	// DeletionPolicy specifies what happens to the zone when the DNSZone, or the DNSServer of its last primary, is deleted. Delete, the
-	// default, removes the zone from the servers. Retain keeps it there with all records.
+	// DeletionPolicy specifies what happens to the zone when the DNSZone is deleted. Delete removes the zone from the servers. Retain keeps
+	// it there with all records. The default is Delete. But if Helm or a GitOps tool manages the DNSZone, and the zone has names, the
+	// deletion waits until you set this field.
 	//
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
