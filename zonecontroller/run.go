@@ -110,11 +110,13 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	return errors.Join(err, retireCommand{Namespace: c.Namespace, Lease: c.Lease}.retireIfRemoved(ctx, api, c.Deployment, s))
 }
 
-// withoutMetadata removes managed fields and annotations from cached objects, because the controller does not read them.
+// withoutMetadata removes managed fields and annotations from cached objects. The controller only reads the annotations of DNSZones.
 func withoutMetadata(o any) (any, error) {
 	if object, ok := o.(client.Object); ok {
 		object.SetManagedFields(nil)
-		object.SetAnnotations(nil)
+		if _, isZone := o.(*v1alpha1.DNSZone); !isZone {
+			object.SetAnnotations(nil)
+		}
 	}
 	return o, nil
 }

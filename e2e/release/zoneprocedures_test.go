@@ -301,7 +301,7 @@ func (z *zoneTest) uninstallsNameServer() {
 	z.await("delete", "dnsserver/public-nameserver-0", "dnsserver/public-nameserver-1")
 }
 
-// restoresDNSSECKeys restores the keys after the controller has created a lost zone with new ones.
+// restoresDNSSECKeys restores the keys after the primary has lost them.
 func (z *zoneTest) restoresDNSSECKeys() {
 	client := z.startQuerying(z.server, z.www)
 	defer client.stopAndExpectNoFailures()
@@ -312,12 +312,14 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	z.awaitInDigOutput(key, "+short", z.zone, "DNSKEY")
 	keyFiles := z.readKeyFiles()
 
-	// The primary loses its volume, and the controller creates the zone with new keys.
+	// The primary loses its volume, and only the secondary serves the zone.
 	z.kubectlInNamespace("delete", "pvc/zones-"+primaryPod, "pod/"+primaryPod)
 	z.awaitOutput("NewKeys", "get", "events", "--field-selector=involvedObject.name="+z.zone)
-	z.awaitServers("2/2")
+	z.awaitServers("1/2")
+	z.awaitInDigOutput(key, "+short", z.zone, "DNSKEY")
 
 	z.restoreKeyFiles(keyFiles)
+	z.awaitServers("2/2")
 	z.await("jsonpath={.status.dsRecords[0]}="+ds, z.zoneObject)
 	z.awaitInDigOutput(key, "+short", z.zone, "DNSKEY")
 	z.publish("after")

@@ -62,7 +62,7 @@ type DNS interface {
 	Close() error
 }
 
-// Server is a DNS server. The controller also uses the methods Retransfer, Controls, EnsureAndReport and CheckFrozen of
+// Server is a DNS server. The controller also uses the methods Retransfer, Controls, EnsureAndReport, CheckFrozen and Signatures of
 // *nameserver.Server, and Connections and Verbatim of *rfc2136.Zones, if they exist.
 type Server struct {
 	Nameserver
@@ -197,10 +197,13 @@ func (c *Controller) SetupWithManager(ctx context.Context, m manager.Manager) er
 		return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](200*time.Millisecond, 30*time.Second)
 	}
 	changed := builder.WithPredicates(predicate.GenerationChangedPredicate{}) // includes the start of a deletion
+	annotated := builder.WithPredicates(
+		predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}),
+	)
 	relabeled := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
 
 	err := builder.ControllerManagedBy(m).Named("dnszone").
-		For(&v1alpha1.DNSZone{}, changed).
+		For(&v1alpha1.DNSZone{}, annotated).
 		Watches(&v1alpha1.DNSZone{}, handler.EnqueueRequestsFromMapFunc(c.relatedZones), builder.WithPredicates(placementChanged{})).
 		Watches(&v1alpha1.DNSRecord{}, handler.EnqueueRequestsFromMapFunc(c.zonesOfRecord), relabeled).
 		Watches(&v1alpha1.DNSZone{}, handler.EnqueueRequestsFromMapFunc(recordsOfZone), changed).

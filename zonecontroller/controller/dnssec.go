@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,7 @@ func (r *reconciliation) updateDSRecords(ctx context.Context, primaries []*prima
 
 	// A DS record counts as announced after the status has listed it for one TTL. Time since the start of a move does not count.
 	listedBy := r.startOfMove().Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
-	r.state.signing = r.state.signing.announce(needed, r.now, listedBy, r.state.hasLeavingPrimary())
+	r.state.signing = r.state.signing.announce(r.state.announceable(needed, primaries), r.now, listedBy, r.state.hasLeavingPrimary())
 	return needed
 }
 
@@ -80,18 +81,26 @@ func (r *reconciliation) forgetUnusedKeys() {
 }
 
 // neededDSRecords returns the sorted DS records of the primaries. The earlier DS records are kept while the keys of any primary are
-// unknown. That includes leaving primaries, whose keys are not read.
+// unknown or wrong. That includes leaving primaries, whose keys are not read.
 func (z *zoneState) neededDSRecords(primaries []*primary) []string {
 	var needed []string
 	for _, p := range primaries {
 		needed = append(needed, p.ds...)
 	}
-	hasUnknownKeys := func(p *primary) bool { return len(p.ds) == 0 }
+	hasUnknownKeys := func(p *primary) bool { return len(p.ds) == 0 || p.hasWrongKeys }
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, hasUnknownKeys) || z.hasLeavingPrimary() {
 		needed = slices.Concat(needed, z.signing.Announced, z.status.DSRecords)
 	}
 	slices.Sort(needed)
 	return slices.Compact(needed)
+}
+
+// announceable returns the needed DS records without those that may replace lost keys, which only a confirmation announces.
+func (z *zoneState) announceable(needed []string, primaries []*primary) []string {
+	return slices.DeleteFunc(slices.Clone(needed), func(ds string) bool {
+		usesIt := func(p *primary) bool { return !p.hasWrongKeys && slices.Contains(p.ds, ds) }
+		return !slices.Contains(z.signing.Announced, ds) && !slices.ContainsFunc(primaries, usesIt)
+	})
 }
 
 // reportNewKeys creates an Event if the status gets DS records that the parent zone lacks, while the parent zone has others.
@@ -125,11 +134,35 @@ func (p *primary) readKeys(ctx context.Context) {
 	case err != nil:
 		p.err = err
 	case len(ds) == 0:
-		p.unsignedErr = errUnsigned
+		p.keysErr = errUnsigned
 		p.writtenSettings = nil // the next reconciliation writes the policy again
 	default:
 		p.ds = ds
+		p.keysErr = cmp.Or(p.keysErr, p.checkSignatures(ctx))
 	}
+}
+
+// checkSignatures returns an error if the server's signatures are about to expire. Other queries report a server that does not respond.
+func (s *zoneServer) checkSignatures(ctx context.Context) error {
+	server, isSupported := s.conn.Nameserver.(interface {
+		Signatures(ctx context.Context, zone string) ([]nameserver.Signature, error)
+	})
+	if !isSupported {
+		return nil
+	}
+	ctx, cancel := s.withCallTimeout(ctx)
+	defer cancel()
+	signatures, err := server.Signatures(ctx, s.zone.Spec.ZoneName)
+	if err != nil {
+		s.Log.Debug("signatures cannot be read", "error", err)
+	}
+	for _, signature := range signatures {
+		if signature.IsOverdue(s.now) {
+			return fmt.Errorf("its signatures are only valid until %s, and resolvers reject the zone afterwards: the primary must renew them, "+
+				"and its log says why it does not", signature.Expiration.UTC().Format(deadlineLayout))
+		}
+	}
+	return nil
 }
 
 // announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once

@@ -33,6 +33,8 @@ type fakeServer struct {
 	refuses    func(backend.Change) error // returns an error for changes that it rejects
 	zones      map[string]*fakeZone
 
+	signatures []nameserver.Signature // those of all its zones
+
 	restarts uint64 // each one closes the connection for queries
 	redials  uint64 // the restarts that a query has noticed
 	loads    int    // how often it has loaded a file while it was running
@@ -315,12 +317,14 @@ func (conn *fakeConn) find(zone string) (*fakeZone, error) {
 // SOA implements DNS.
 func (conn *fakeConn) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
 	z, err := conn.find(zone)
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	if err == nil || classify(err) == notServed {
+		conn.server.redials = conn.server.restarts
+	}
 	if err != nil {
 		return rfc2136.SOA{}, err
 	}
-	conn.server.mu.Lock()
-	defer conn.server.mu.Unlock()
-	conn.server.redials = conn.server.restarts
 	return rfc2136.SOA{Serial: z.serial()}, nil
 }
 

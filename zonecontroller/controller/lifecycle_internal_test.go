@@ -365,6 +365,9 @@ func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 		// New keys: the primary gets them, too.
 		a.withLock(func() { a.ds = c.ds })
 		time.Sleep(2 * settled)
+		w.wantDegraded("resolvers that validate reject the zone")
+		w.acceptNewKeys()
+		time.Sleep(settled)
 		z := w.wantHealthyZone("zone")
 		if z.Status.DSRecords[0] != c.ds[0] || !w.hasEvent(EventNewKeys) {
 			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)

@@ -31,13 +31,15 @@ type ownership struct {
 	missingSince time.Time
 
 	unsavedMarks map[backend.Key]bool // marks of copies that the ledger has not accepted yet
+
+	formerVersions []string // digests of RRsets that we have deleted or replaced, the oldest first
 }
 
 // newOwnership returns the ownership in a checkpoint, for the DNSZone with a UID. records are the DNSRecords of that DNSZone.
 func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, records []v1alpha1.DNSRecord, now time.Time) *ownership {
 	o := &ownership{
 		ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now,
-		unsavedMarks: map[backend.Key]bool{},
+		unsavedMarks: map[backend.Key]bool{}, formerVersions: c.Zone().FormerVersions,
 	}
 	saved := c.Zone()
 	if saved.UID == zone {
@@ -145,7 +147,7 @@ func (o *ownership) history(kept keptRecords) content.History {
 
 // save stores the ownership together with the other facts about the zone in next, whose UID is that of the current DNSZone.
 func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
-	next.Ledger = o.saved().Ledger
+	next.Ledger, next.FormerVersions = o.saved().Ledger, o.formerVersions
 	if len(o.missing) > 0 { // the former UID makes the next process wait, too
 		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
 		next.UID, next.RenamedTo = o.saved().UID, o.saved().RenamedTo
@@ -177,6 +179,7 @@ func (o *ownership) merge(
 	next.UID, next.RenamedTo, next.Missing = first.UID, first.RenamedTo, wait
 	if o.isEmpty() {
 		next.Signing, next.ServerReferences, next.RecordReferences = first.Signing, first.ServerReferences, first.RecordReferences
+		next.FormerVersions = first.FormerVersions
 	}
 	// The servers are saved after all versions, because the next process does not repeat the merge once it finds them.
 	if err := o.checkpoint.Save(ctx, next, versions); err != nil {

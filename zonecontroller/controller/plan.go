@@ -56,6 +56,9 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 		contents = append(contents, source) // it is compared in place of a primary, but the changes for it are not used
 	}
 
+	if err := r.state.owners.reclaimRestored(ctx, readable); err != nil {
+		return nil, err
+	}
 	r.noteOwnApexes(readable)
 	p, changes := r.compareUntilStable(childZones(r.below, selected), contents, r.foreignApex(readable, source))
 

@@ -28,7 +28,7 @@ type primary struct {
 	restoreFirst bool                  // write toRestore before raising the serial, because secondaries may have more lost RRsets
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
-	unsignedErr  error                 // it has no keys, although the zone is signed
+	keysErr      error                 // resolvers cannot validate its answers, although the zone is signed
 	wrongAnswers map[backend.Key]error // RRsets with other answers than specified
 
 	filledWith map[backend.Key]*backend.RRset // the RRsets of other programs with which it was filled
@@ -88,6 +88,8 @@ func (p *primary) read(ctx context.Context) {
 func (r *reconciliation) noteLoss(p *primary) {
 	var message string
 	switch {
+	case p.lost && p.hasWrongKeys: // its state already says so
+		return
 	case p.rolledBack:
 		message = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
 	case p.lacksZone() && p.hasServed():
@@ -230,6 +232,9 @@ func (r *reconciliation) initialContent(p *plan, foreign map[backend.Key]*backen
 	const noSOAFromServer = ""
 	value, err := content.SOA(soa.Values[0], noSOAFromServer, minSerial)
 	soa.Values = []string{value}
+	if err == nil && r.isKeyTrial {
+		soa, err = r.state.withTrialSerial(soa)
+	}
 	return append(sets, soa), err
 }
 
@@ -257,11 +262,11 @@ func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 			p.setFailed(p.err)
 			continue
 		}
-		if p.unsignedErr != nil && len(r.state.signing.Announced) > 0 { // the parent zone has DS records, so resolvers reject it
-			p.setFailed(p.unsignedErr)
+		if p.keysErr != nil && len(r.state.signing.Announced) > 0 { // the parent zone has DS records, so resolvers reject it
+			p.setFailed(p.keysErr)
 			continue
 		}
-		p.warning = cmp.Or(p.warning, p.unsignedErr)
+		p.warning = cmp.Or(p.warning, p.keysErr)
 		healed = healed || p.lost
 		p.setServing(p.filled)
 	}

@@ -33,6 +33,7 @@ type reconciliation struct {
 	kept          keptRecords
 	foreign       *foreignRecords
 	unconfirmed   []readiness // the problem of a deleted DNSZone whose zone stays
+	isKeyTrial    bool        // the zone is created to find out whether a primary still has its DNSSEC keys
 }
 
 // task contains the fields that all steps need.
@@ -201,11 +202,14 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	}
 
 	// Plan the changes, and create the zone on the primaries that lack it.
+	r.planKeyTrial(ctx, primaries)
 	source := r.foreign.copyForEmpty(ctx, primaries, secondaries, leaving) // has the records of other programs
 	r.inherit(source.versions)
 	plan, err := r.plan(ctx, selected, primaries, source.live)
 	if err == nil {
-		if filled := r.fill(ctx, plan, settings, source, primaries, secondaries); filled {
+		filled := r.fill(ctx, plan, settings, source, primaries, secondaries)
+		r.checkAnnouncedKeys(ctx, primaries, settings)
+		if filled {
 			plan, err = r.plan(ctx, selected, primaries, nil) // with the content of the new zones
 		}
 	}
@@ -222,6 +226,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.foreign.noteSharedOfPrimaries(plan, primaries)
 	r.state.owners.notePublished(plan, primaries)
+	r.state.owners.noteFormerVersions(primaries)
 	r.state.notePolicy(r.zone.Spec.DNSSECPolicy, primaries)
 	dsRecords := r.updateDSRecords(ctx, primaries)
 	restoredLostZone := r.setStates(primaries)

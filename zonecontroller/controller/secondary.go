@@ -70,9 +70,16 @@ func (s *zoneServer) catchUp(
 		if s.diverged || keepsWrongKeys {
 			s.retransfer(ctx, want, primaries)
 		}
-		if keysErr != nil {
+		var expiring error
+		if len(want.keys) > 0 {
+			expiring = s.checkSignatures(ctx)
+		}
+		switch {
+		case keysErr != nil:
 			s.setWrongKeys(keysErr)
-		} else {
+		case expiring != nil:
+			s.setFailed(expiring)
+		default:
 			s.setFollowing(latestSerial, want)
 		}
 	case s.answer != notServed: // the query has failed for another reason than a missing zone

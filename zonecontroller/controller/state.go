@@ -90,6 +90,9 @@ type serverState struct {
 	restores      int            // how many loads have lost or changed foreign RRsets
 	evidenceAfter time.Time      // when a control channel that has not responded is asked for loads again
 
+	hasWrongKeys bool      // the primary should sign with an announced key, and has none of them
+	triedIn      serverRun // when the zone was last created and removed again because of that
+
 	ownsApex bool // the controller has created the SOA and the NS records on this primary
 
 	location     checkpoint.Location

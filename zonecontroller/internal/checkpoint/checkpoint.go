@@ -39,6 +39,8 @@ type Zone struct {
 	LastPrimaries []Server `json:"lastPrimaries,omitempty"`
 	// RenamedTo are the DNSZones that already had the zone's DNSRecords when the DNSZone with UID left the zone.
 	RenamedTo []types.UID `json:"renamedTo,omitempty"`
+	// FormerVersions are digests of the RRsets that the controller has last deleted or replaced.
+	FormerVersions []string `json:"formerVersions,omitempty"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`
