@@ -7,6 +7,7 @@ landscape.path: {pattern: "^/[a-z0-9_-]+$"}
 landscape.zones:
   uniqueItems: true
   items: {type: string, pattern: "^[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*$"}
+landscape.removedZones: {uniqueItems: true, items: {type: string, minLength: 1}}
 landscape.clusters:
   items:
     type: object

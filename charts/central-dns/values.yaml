@@ -16,6 +16,8 @@ landscape:
   path: /skydns
   # Base domains and reverse zones that CoreDNS serves. Required.
   zones: []
+  # Zones that an upgrade may remove from zones or server.zoneFiles. Their names are then no longer answered.
+  removedZones: []
   # Clusters whose etcd user and zones you define here, instead of letting them join through corednsconfig. Each cluster publishes only in
   # its own zones (default: NAME.BASE-DOMAIN).
   clusters: []

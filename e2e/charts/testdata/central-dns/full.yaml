@@ -3,6 +3,7 @@ fullnameOverride: center
 landscape:
   path: /lab
   zones: [openmcp.cluster, 18.172.in-addr.arpa, lab.example]
+  removedZones: [10.in-addr.arpa, 8.b.d.0.1.0.0.2.ip6.arpa]
   clusters:
     - name: workload01
     - name: workload02
