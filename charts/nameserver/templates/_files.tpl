@@ -40,10 +40,34 @@ rndc.conf: |
 # BIND 9.20 takes questions while it still loads zones, and fails those about them.
 loaded: |
   case $(rndc -c /etc/nameserver/config/rndc.conf status) in ""|*"reconfig in progress"*) exit 1 ;; esac
+{{- if .Values.dnsServers.enabled }}
+# On a new volume, a key without its zone means that zonecontroller has rejected the key. Clients must then ask the other servers.
+# Later, such a key is the leftover of a deleted zone. A volume is new until it has passed this check for half a minute.
+signed: |
+  cd /var/cache/bind || exit 1
+  [ -e probe.old ] && exit
+  [ -e probe.new ] || for key in K*.key; do
+    if [ -e "$key" ] && [ "$key" -ot /run/named ]; then true >probe.old; exit 0; fi
+  done
+  for key in K*.key; do
+    zone=${key#K}; zone=${zone%%.+*}
+    case $zone in *[%*]*) continue ;; esac # there is no key, or its name is escaped
+    for file in spokedns."$zone".*.db; do [ -e "$file" ] && continue 2; done
+    rndc -c /etc/nameserver/config/rndc.conf zonestatus "$zone" >/dev/null 2>&1 && continue
+    : >probe.new
+    echo "$zone has new DNSSEC keys, and is not served: see its DNSZone, or delete $PWD/K$zone.+* if the zone is gone"
+    exit 1
+  done
+  echo >>probe.new || exit 0 # a server with a full volume still answers
+  times=0; while read -r _; do times=$((times+1)); done <probe.new
+  [ $times -le 15 ] || true >probe.old
+  exit 0
+{{- end }}
 # Ready is who answers and has zones. On a new volume they come within seconds where there are any: after half a minute there are none.
 ready: |
   rndc -c /etc/nameserver/config/rndc.conf status >/dev/null || exit 1
   {{- if .Values.dnsServers.enabled }}
+  sh /etc/nameserver/config/signed || exit 1
   for zone in /var/cache/bind/spokedns.*.db; do [ -e "$zone" ] && exit; done
   echo >>/run/named/asked
   times=0; while read -r _; do times=$((times+1)); done </run/named/asked

@@ -33,6 +33,7 @@ metadata:
   labels:
     {{- include "nameserver.labels" (list . "") | nindent 4 }}
 spec:
+  publishNotReadyAddresses: true # a primary that has lost the keys of one zone still accepts updates of the others
   selector:
     statefulset.kubernetes.io/pod-name: {{ $name }}{{ if eq .Values.primary "Hidden" }}-hidden{{ end }}-0
   ports:
