@@ -10,7 +10,7 @@ alerts:
     expr: 'max(spokedns_zone_servers{state="Failed", {{ $of }}}) > 0'
     for: 5m
     severity: critical
-    summary: 'Zones are missing on servers that should serve them ({{ "{{ $value }}" }} cases). The DNSZone''s status shows where, and why.'
+    summary: 'Zones are missing on servers that should serve them, or their DNSSEC keys or signatures are not valid ({{ "{{ $value }}" }} cases). The DNSZone''s status shows where, and why.'
   - alert: SpokednsZoneSlow
     expr: 'max(spokedns_zone_servers{state=~"Pending|Provisioned|Behind|Leaving", {{ $of }}}) > 0'
     for: 30m

@@ -121,8 +121,9 @@ spec:
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
               deletionPolicy:
                 description: |-
-                  DeletionPolicy specifies what happens to the zone when the DNSZone, or the DNSServer of its last primary, is deleted. Delete, the
-                  default, removes the zone from the servers. Retain keeps it there with all records.
+                  DeletionPolicy specifies what happens to the zone when the DNSZone is deleted. Delete removes the zone from the servers. Retain keeps
+                  it there with all records. The default is Delete. But if Helm or a GitOps tool manages the DNSZone, and the zone has names, the
+                  deletion waits until you set this field.
                 enum:
                 - Delete
                 - Retain
@@ -139,8 +140,8 @@ spec:
                   rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
               nameServers:
                 description: |-
-                  NameServers are the zone's NS records, with glue for names inside the zone. Default: soa.primaryNS. If that name is inside the
-                  zone, specify its address in a DNSRecord.
+                  NameServers are the zone's NS records, with glue for names inside the zone. By default, an existing zone keeps its NS records,
+                  and a zone that the controller creates has soa.primaryNS. If that name is inside the zone, specify its address in a DNSRecord.
                 items:
                   description: NameServer is one NS record, with its glue.
                   properties:
@@ -479,17 +480,15 @@ spec:
                         like hostmaster@example.org'''
                       rule: self.matches(r'^[A-Za-z0-9_+=-][A-Za-z0-9._+=\\-]*(@[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*|([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)+)[.]?$')
                   expire:
-                    default: 604800
-                    description: Expire is how long secondaries serve the zone without
-                      reaching a primary.
+                    description: 'Expire is how long secondaries serve the zone without
+                      reaching a primary. Default: 604800.'
                     format: int64
                     maximum: 2147483647
                     minimum: 1
                     type: integer
                   negativeTTL:
-                    default: 300
-                    description: NegativeTTL is how long resolvers cache negative
-                      answers (RFC 2308).
+                    description: 'NegativeTTL is how long resolvers cache negative
+                      answers (RFC 2308). Default: 300.'
                     format: int64
                     maximum: 2147483647
                     minimum: 0
@@ -507,16 +506,15 @@ spec:
                         the name of a server, for example ns1.example.org'''
                       rule: '!self.matches(''(^| )[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+[.]?$'')'
                   refresh:
-                    default: 3600
-                    description: Refresh is how often secondaries poll for changes.
+                    description: 'Refresh is how often secondaries poll for changes.
+                      Default: 3600.'
                     format: int64
                     maximum: 2147483647
                     minimum: 1
                     type: integer
                   retry:
-                    default: 600
-                    description: Retry is how long secondaries wait after a failed
-                      refresh.
+                    description: 'Retry is how long secondaries wait after a failed
+                      refresh. Default: 600.'
                     format: int64
                     maximum: 2147483647
                     minimum: 1
@@ -544,7 +542,8 @@ spec:
                   message: must be more than refresh, so that a secondary queries
                     the primary again before the zone expires (RFC 1912 §2.2), for
                     example 604800
-                  rule: self.expire > self.refresh
+                  rule: '(has(self.expire) ? self.expire : 604800) > (has(self.refresh)
+                    ? self.refresh : 3600)'
               ttl:
                 default: 300
                 description: TTL in seconds of the NS records, and the default for

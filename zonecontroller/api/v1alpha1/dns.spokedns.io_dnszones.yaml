@@ -121,8 +121,9 @@ spec:
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
               deletionPolicy:
                 description: |-
-                  DeletionPolicy specifies what happens to the zone when the DNSZone, or the DNSServer of its last primary, is deleted. Delete, the
-                  default, removes the zone from the servers. Retain keeps it there with all records.
+                  DeletionPolicy specifies what happens to the zone when the DNSZone is deleted. Delete removes the zone from the servers. Retain keeps
+                  it there with all records. The default is Delete. But if Helm or a GitOps tool manages the DNSZone, and the zone has names, the
+                  deletion waits until you set this field.
                 enum:
                 - Delete
                 - Retain
