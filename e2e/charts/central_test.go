@@ -21,7 +21,7 @@ func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 		t.Run(filepath.Base(values), func(t *testing.T) {
 			for _, cm := range all[corev1.ConfigMap](render(t, chartDir(t, "central-dns"), values), "ConfigMap") {
 				isDashboardOrCheck := strings.HasSuffix(cm.Name, "-dashboard") || strings.HasSuffix(cm.Name, "-check")
-				if cm.Data["Corefile"] == "" && isDashboardOrCheck {
+				if cm.Data["Corefile"] == "" && (isDashboardOrCheck || strings.Contains(cm.Name, "-zone-")) {
 					continue
 				}
 				config, err := central.Parse([]byte(cm.Data["central.yaml"]))

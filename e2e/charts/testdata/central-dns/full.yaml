@@ -11,15 +11,15 @@ landscape:
   nameServers: [192.0.2.53, "2001:db8::53"]
 server:
   tlsSecret: dns-tls
-  acmeDomain: acme.example.net
+  acmeDomain: acme.files.example
   maxTTLSeconds: 10
   staleForSeconds: 5400
   upstreams: [192.0.2.1, "[2001:db8::1]:53"]
   zoneFiles:
-    - zone: example.net
+    - zone: files.example
       contents: |
         $TTL 60
-        @    SOA ns.example.net. hostmaster.example.net. 1 7200 1800 86400 30
+        @    SOA ns.files.example. hostmaster.files.example. 1 7200 1800 86400 30
         www  A   192.0.2.80
 coredns:
   image: {digest: "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}

@@ -1,7 +1,7 @@
 # Shared zones, and zones with common parents.
 landscape:
   zones: [openmcp.cluster, 10.in-addr.arpa]
-  removedZones: [18.172.in-addr.arpa, lab.example, example.net, 8.b.d.0.1.0.0.2.ip6.arpa]
+  removedZones: [18.172.in-addr.arpa, lab.example, files.example, 8.b.d.0.1.0.0.2.ip6.arpa]
   sharedZones: [all.openmcp.cluster, all.us.openmcp.cluster]
   clusters:
     - {name: a, zones: [a.west.eu.openmcp.cluster, 1.0.10.in-addr.arpa]}
