@@ -135,6 +135,23 @@ func TestKnotKeepsKeys(t *testing.T) {
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 }
 
+func TestExpiringSignatures(t *testing.T) {
+	s := newFixture(t)
+	s.bind("a", v1alpha1.Primary, stack.BINDConfig{Statements: `dnssec-policy brief {
+		keys { csk lifetime unlimited algorithm ecdsap256sha256; };
+		signatures-validity 120; signatures-validity-dnskey 120; signatures-refresh 60; signatures-jitter 0;
+	};`})
+	s.bind("b", v1alpha1.Secondary, stack.BINDConfig{})
+	notServed := alerttest.Watch(t, "zonecontroller", "SpokednsZoneNotServed", shared.controller.URL)
+	zone := s.dnszone("zone", s.zone)
+	zone.Spec.DNSSECPolicy = "brief"
+	s.create(zone)
+	for _, server := range []string{"a", "b"} {
+		s.awaitMessage(zone, server+" is Failed: its signatures are only valid until")
+	}
+	notServed.Fires()
+}
+
 func TestPrunedZoneStays(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")

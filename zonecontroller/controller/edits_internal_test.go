@@ -32,7 +32,7 @@ const sampleOfEdits = `public rename in two steps=0|` +
 	`public remove spec.dnssecPolicy|` +
 	`misspell spec.recordNamespaces|` +
 	`misspell spec.recordsFrom.*matchLabels.dns|` +
-	`own recreate|` +
+	`(own|first|inner) recreate|` +
 	`restore .3 1 7|` +
 	`label of other zones|` +
 	`inner from sibling spec(.address=192.0.2.1)?$|` +
@@ -229,6 +229,11 @@ func (w *editFixture) check(e edittest.Edit) {
 	}
 	if lost := w.lost(); len(lost) > 0 && !requestsRemoval(e) {
 		w.t.Errorf("the edit requests no removal, but these answers were lost: %q", lost)
+	}
+	isOnLastPrimary := func(answer string) bool { return strings.HasPrefix(answer, e.Object.Name+" "+example+" ") }
+	isPrimary := e.Object.Kind == "DNSServer" && slices.Contains([]string{"first", "inner"}, e.Object.Name)
+	if lost := w.lost(); e.Operation == edittest.Recreate && isPrimary && slices.ContainsFunc(lost, isOnLastPrimary) {
+		w.t.Errorf("a requested zone has left its last primary: %q", lost)
 	}
 	// No DNSServer names the spare server after the revert.
 	answers := slices.DeleteFunc(w.network.answers(), func(answer string) bool { return strings.HasPrefix(answer, "spare ") })
