@@ -192,3 +192,23 @@ func TestRestoredBackup(t *testing.T) {
 	s.awaitAnswer("dhcp."+s.zone, "A", []string{"192.0.2.99"}, a, b)
 	s.awaitAnswer("www."+s.zone, "A", nil, a, b)
 }
+
+func TestMoveAfterARestart(t *testing.T) {
+	s := newFixture(t)
+	from, to := s.primary("from"), s.primary("to")
+	zone := s.dnszone("zone", s.zone)
+	s.create(zone)
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+	s.addUnmanaged(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	s.awaitAnswer("dhcp."+s.zone, "A", []string{"192.0.2.99"}, from, to)
+	s.nsupdate(to, "zone "+s.zone, "update delete dhcp."+s.zone)
+	s.awaitCondition(zone, v1alpha1.Degraded, "True PrimariesDiffer")
+
+	to.Kill()
+	s.awaitCondition(zone, v1alpha1.Ready, "False NotServing")
+	s.must(to.Restart(s.ctx))
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("to") })
+	s.awaitNotServed(s.zone, from)
+	s.awaitAnswer("dhcp."+s.zone, "A", nil, to)
+}

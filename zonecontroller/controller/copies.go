@@ -16,6 +16,7 @@ import (
 // The types of marks. No RRset has them, so releases without marks only remove them from the ledger.
 const (
 	copiedToPrimary  = "copy"
+	deletedOnPrimary = "deleted"
 	copiedFromParent = "split" // it stays as long as the zone, see returnToParent
 )
 
@@ -24,16 +25,23 @@ func newMark(kind, place string, set *backend.RRset) backend.Key {
 	return backend.Key{Name: fmt.Sprintf("%x", sum[:10]), Type: kind}
 }
 
-func isMark(key backend.Key) bool { return key.Type == copiedToPrimary || isSplitMark(key) }
+func isMark(key backend.Key) bool {
+	return key.Type == copiedToPrimary || key.Type == deletedOnPrimary || isSplitMark(key)
+}
 
 func isSplitMark(key backend.Key) bool { return key.Type == copiedFromParent }
 
 // splitMark returns the mark for an RRset that the zone has got from its parent zone.
 func splitMark(set *backend.RRset) backend.Key { return newMark(copiedFromParent, "", set) }
 
-// copyMark returns the mark for a copy on the primary. It does not depend on the name of the DNSServer.
+// copyMark returns the mark for a copy on the primary.
 func (p *primary) copyMark(set *backend.RRset) backend.Key {
-	return newMark(copiedToPrimary, canonicalAddress(p.object.Spec.Address, "53")+" "+serverIdentityOf(p.object), set)
+	return newMark(copiedToPrimary, p.place(), set)
+}
+
+// place identifies the server in a mark. It does not depend on the name of the DNSServer.
+func (s *zoneServer) place() string {
+	return canonicalAddress(s.object.Spec.Address, "53") + " " + serverIdentityOf(s.object)
 }
 
 // hasOriginal reports whether any primary has a version of an RRset that is no copy.

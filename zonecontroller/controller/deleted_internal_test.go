@@ -39,3 +39,25 @@ func TestABackupBringsBackNoDeletedDNSRecord(t *testing.T) {
 		})
 	}
 }
+
+func TestADeletionDuringAMoveSurvivesRestarts(t *testing.T) {
+	for _, server := range []string{"dns/a", "dns/b"} {
+		synctest.Test(t, func(t *testing.T) {
+			w, a, _ := newServedFixture(t)
+			b := w.server("b", v1alpha1.Primary)
+			time.Sleep(settled)
+			for _, s := range []*fakeServer{a, b} { // both are originals
+				s.write(example, "dhcp."+example, "A", "192.0.2.99")
+			}
+			time.Sleep(settled)
+			w.servers[server].deleteRRset(example, "dhcp."+example, "A")
+			time.Sleep(settled)
+			w.restart()
+			time.Sleep(settled)
+			w.selectServers("b", "c")
+			time.Sleep(settled)
+			w.wantContent(zoneAbsent, a)
+			w.wantContent("www A=192.0.2.1", b)
+		})
+	}
+}

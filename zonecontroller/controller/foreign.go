@@ -277,7 +277,7 @@ func (f *foreignRecords) planRestorationFrom(from peerCopy, p *primary, plan *pl
 		p.err = from.err
 		return
 	}
-	p.toRestore = p.additionsFrom(from.live, plan)
+	p.toRestore = f.state.owners.withoutReturns(p.additionsFrom(from.live, plan), p)
 	p.incomplete = from.live == nil && hasUnreadPrimary // no copy was found, but the unread primary may have one
 	if p.rolledBack && len(p.toRestore) > 0 {
 		// A higher serial would replace the copies on the secondaries. So for a limited time, the restoration must succeed first.

@@ -279,6 +279,7 @@ func (p *primary) takeOver(
 	onSelected := foreignSets(live, plan.ours)
 	from.updateShared(p, onLeaving, onSelected)
 	changes, lacking := handOverChanges(onLeaving, onSelected, from.handedOver, from.sharedWith(p))
+	changes = from.withMarkedDeletions(changes, p, onLeaving, onSelected)
 	if len(changes) == 0 {
 		return lacking, false, nil
 	}

@@ -251,6 +251,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
 	existingMarks, newMarks := copyMarks(plan, primaries)
+	addDeletionMarks(ctx, plan, primaries, existingMarks, newMarks)
 	problems = append(problems, r.state.owners.saveMarks(ctx, newMarks)...)
 	r.pruneLedger(ctx, plan, primaries, existingMarks) // last, because the RRsets that were just deleted would now look foreign
 	problems = append(problems, r.saveCheckpoint(ctx)...)
