@@ -206,7 +206,7 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 
 	// Now takeover works, and cleans up "alone" and "again".
 	dns.answersNow("alone", "A", "203.0.113.1")
-	if output := survivor.takeover("--from-owner=one"); !strings.Contains(output, "removed from 2 shared names") {
+	if output := survivor.takeover("--from-owner=one", "--stopped"); !strings.Contains(output, "removed from 2 shared names") {
 		t.Errorf("unexpected output:\n%s", output)
 	}
 	dns.awaitNoRecords("alone", "A")
