@@ -314,7 +314,7 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 		"targets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
-		"warn zones: (10.0.0.3)", "warn target: no rule uses it")
+		"warn zones: (10.0.0.3)", "warn target: no rule uses it", "warn owners: cannot get namespace kube-system")
 
 	takeoverDeletesOnlyWhatIsCertain(t, api)
 	doctorListsTheSpokes(t, api)

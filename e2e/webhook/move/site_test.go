@@ -60,12 +60,13 @@ func (r record) String() string {
 // escapedStar is how Route 53 writes the * of a wildcard.
 const escapedStar = `\052`
 
-// recordsOf returns the sorted records of a site, without SOA, NS and ownership records.
+// recordsOf returns the sorted records of a site, without SOA, NS, ownership records and heartbeats.
 func recordsOf(s site) (all []record) {
 	for _, r := range s.records() {
 		r.name = strings.TrimSuffix(strings.Replace(r.name, escapedStar, "*", 1), ".")
 		r.value = strings.TrimSuffix(r.value, ".")
-		if r.typ != "SOA" && r.typ != "NS" && !strings.Contains(r.value, "heritage=external-dns") {
+		isAboutOwners := strings.Contains(r.value, "heritage=external-dns") || strings.Contains(r.value, "spokedns-cluster/")
+		if r.typ != "SOA" && r.typ != "NS" && !isAboutOwners {
 			all = append(all, r)
 		}
 	}
