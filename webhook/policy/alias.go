@@ -28,9 +28,12 @@ func (req *requestInView) keepsAlias(rule *rule) certainty {
 
 	// Flags of external-dns can replace the object's own targets, so the reported ones must be aliases, too.
 	targets := slices.Concat(req.targets, req.unclaimed)
+	isOfAnyObject := func(target string) bool { // external-dns merges the targets of several objects under one label
+		return slices.ContainsFunc(req.host.requests, func(other request) bool { return slices.Contains(other.targets, target) })
+	}
 	for _, rc := range req.host.reported {
 		if rc.isAddressOrCNAME() && req.isInLabelOf(rc) {
-			targets = append(targets, rc.targets...)
+			targets = append(targets, slices.DeleteFunc(slices.Clone(rc.targets), isOfAnyObject)...)
 		}
 	}
 	isRewritten := func(target string) bool {

@@ -112,7 +112,13 @@ const hostBytes = "abcdefghijklmnopqrstuvwxyz0123456789-_"
 // "10.0.0.1:443" has a colon, and "10.0.0.1/32" and "10.0.0.300" end in a label that host names cannot end in (RFC 1123 §2.1).
 func isHost(name string) bool {
 	last := lastLabel(name)
-	return !consistsOf(last, digits) && consistsOf(last, hostBytes) && !strings.Contains(name, ":")
+	return !consistsOf(last, digits) && consistsOf(last, hostBytes) && !strings.Contains(name, ":") && !isMistypedAddress(name)
+}
+
+// isMistypedAddress reports whether a name only has numbers before its last label, like "203.0.113.1o".
+func isMistypedAddress(name string) bool {
+	last := lastLabel(name)
+	return strings.Count(name, ".") == 3 && consistsOf(last, hostBytes) && consistsOf(strings.TrimSuffix(name, last), digits+".")
 }
 
 const digits = "0123456789"
@@ -138,7 +144,7 @@ func looksLikeHost(s string) bool {
 	if err != nil || !strings.Contains(name, ".") {
 		return false
 	}
-	return !consistsOf(lastLabel(name), digits)
+	return !consistsOf(lastLabel(name), digits) && !isMistypedAddress(name)
 }
 
 // targetError returns an error about a value that is neither an address nor a host name, with a correction if possible.

@@ -80,6 +80,7 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 		{"targets", "a.b", func(c *policy.Config) { c.Targets["a.b"] = c.Targets["hub"] }},
 		{"targets.name.static", "", func(c *policy.Config) { c.Targets["name"] = policy.Target{} }},
 		{"targets.name.static[0]", "hub", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"hub"}} }},
+		{"targets.name.static[0]", "10.0.0.1O", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"10.0.0.1O"}} }},
 		{"targets.name.static[0]", "10.0.0.300", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"10.0.0.300"}} }},
 		{"targets.name.static[1]", "192.0.2.2:443", func(c *policy.Config) {
 			c.Targets["name"] = policy.Target{Static: []string{"192.0.2.1", "192.0.2.2:443"}}

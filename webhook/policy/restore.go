@@ -16,7 +16,7 @@ func (r *run) awaitedUntil(record *retention.Record) time.Time {
 	if r.facts.RestoreEnds.IsZero() {
 		return time.Time{}
 	}
-	wasSeen := record.RequestedAt.After(time.Unix(0, 0))
+	wasSeen := record.WasRequested()
 	if r.facts.Claims != nil && record.Object != (claim.Ref{}) {
 		if isWatched, _ := r.facts.Claims.Watched(record.Object.Kind); isWatched { // a hold also counts as a request
 			wasSeen = r.facts.Claims.ByRef(record.Object) != nil || !r.gaveUpAt(record.Object.Kind, record).IsZero()

@@ -4,8 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
@@ -17,6 +21,12 @@ import (
 func (p *Provider) Drained() error {
 	if err := recordsDrained(&p.synchronization, &p.writer.Failing, p.zones); err != nil {
 		return err
+	}
+	// Beside another cluster with this owner ID, the names whose objects are not here are that cluster's.
+	mayBeOwn := func(v deletion.Verdict) bool { return v.Cause == retention.OtherCluster && v.Ground != retention.Gone }
+	if slices.ContainsFunc(p.deletions.Pending(time.Now()), mayBeOwn) {
+		const message = "names of this cluster's objects are left, so uninstall now if another cluster needs them"
+		return errorWithProblems(message, p.heartbeatMemory.Problems())
 	}
 	if p.heartbeats.Exist() {
 		return errorWithProblems("the heartbeat of this owner ID still exists", p.heartbeatMemory.Problems())

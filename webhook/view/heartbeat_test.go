@@ -197,11 +197,11 @@ func TestACacheDoesNotHideThatAnotherClustersHeartbeatIsDeleted(t *testing.T) {
 		former, rebuilt := all[0], all[1]
 		setHeartbeat(heartbeatOn, all...)
 		former.request("a public blog 10.1.0.1")
+		records := former.list("public")
 		rebuilt.cachePublicView()
 		rebuilt.request("a internal blog 10.1.0.1")
 		rebuilt.expect("blog", hubAddress, "10.1.0.1")
 
-		records := former.list("public")
 		heartbeat := &records[slices.IndexFunc(records, func(r backend.RRset) bool { return strings.HasPrefix(r.Name, "_clusters._") })]
 		if err := former.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: heartbeat}}); err != nil {
 			t.Fatal(err)
@@ -283,10 +283,17 @@ func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 		}
 		setHeartbeat(heartbeatOn, all...)
 		first.request("a public www 10.1.0.1")
-		copied.deleteIngresses()
+		copied.request("a public www 10.1.0.1")
+		copied.setObjects([]object{{claim: copied.objects[0].claim}}) // external-dns no longer selects it
+		runSpokes(time.Minute, copied)
 		if err := copied.rig.Drained(); err == nil || !strings.Contains(err.Error(), "nothing is deleted") {
 			t.Errorf("the copy reports %v, want why it deletes nothing", err)
 		}
+		copied.deleteIngresses()
+		if err := copied.rig.Drained(); err != nil {
+			t.Errorf("without the name's object, the copy reports %v", err)
+		}
+		copied.expect("www", hubAddress, "10.1.0.1")
 		first.deleteIngresses()
 		runSpokes(time.Minute, first)
 		err := first.rig.Drained()

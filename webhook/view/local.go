@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -65,16 +66,37 @@ func (p *Provider) Published() error {
 	return p.synchronization.LocalFailure(time.Now())
 }
 
+// LocalZones returns the zones of the local views, sorted.
+func (p *Provider) LocalZones() (all []string) {
+	for _, v := range p.zones.Views.All {
+		if v.Local {
+			all = append(all, v.Zones...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // LacksHeldNames returns an error if a new replica lacks names in its local views that the leader may still have: the former rules decide
-// about the names of a mistyped condition, but not about those of a mistyped filter or target.
-func (p *Provider) LacksHeldNames() error {
+// about the names of a mistyped condition, but not about those of a mistyped zone, filter or target. ofLeader are its LocalZones.
+func (p *Provider) LacksHeldNames(ofLeader []string) error {
+	const advice = "so this replica does not replace the leader: correct the value, or delete the leader's pod"
+	own := p.LocalZones()
+	if objects := p.facts.objects(); objects != nil && !slices.Equal(own, ofLeader) {
+		for host := range claim.Hosts(objects) {
+			contains := func(zone string) bool { return backend.InZone(host, zone) }
+			if i := slices.IndexFunc(ofLeader, contains); i >= 0 && !slices.ContainsFunc(own, contains) {
+				return fmt.Errorf("zones lacks %s, in which objects request names such as %s, %s", ofLeader[i], host, advice)
+			}
+		}
+	}
 	_, dangling := p.ruleEdits.get()
 	for _, edit := range dangling {
 		isEmptied := func(v *zones.View) bool {
 			return v.Local && (edit.IsOfFilters() || edit.IsOfTarget() && edit.Rule.View == v.Name)
 		}
 		if slices.ContainsFunc(p.zones.Views.All, isEmptied) {
-			return fmt.Errorf("%s, so this replica does not replace the leader: correct the value, or delete the leader's pod", edit.Problem())
+			return fmt.Errorf("%s, %s", edit.Problem(), advice)
 		}
 	}
 	return nil

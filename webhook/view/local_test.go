@@ -63,3 +63,15 @@ func TestLocalViewIsNotPublishedWhileItsZoneCannotBeWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaWithoutARequestedZoneDoesNotReplaceTheLeader(t *testing.T) {
+	s := one()
+	s.change = func(c *view.Config) { c.Views[0].Local = true }
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns.setObjects([]object{ingressFor("nginx", "wiki.example.org"), ingressFor("nginx", "wiki.example.net")})
+	for zone, lacksNames := range map[string]bool{"example.org": false, "unused.example": false, "example.net": true} {
+		if err := dns.rig.LacksHeldNames([]string{zone}); (err != nil) != lacksNames {
+			t.Errorf("if the leader has the zone %s, the error is %v", zone, err)
+		}
+	}
+}

@@ -28,8 +28,8 @@ type nameGuard struct {
 	facts    *factSource
 	dryRun   bool
 
-	hasSeenOtherOwners *atomic.Bool                    // survives a reload
-	checked            atomic.Pointer[map[string]bool] // the names that the last Apply was to create, and whose owners were read
+	hasSeenOtherOwners *atomic.Bool                     // survives a reload
+	checked            atomic.Pointer[map[hostKey]bool] // the names that the last Apply was to create, and whose owners were read
 }
 
 // otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
@@ -77,7 +77,7 @@ func (g *nameGuard) refreshedFor(
 	}
 
 	// A name that keeps failing would cost as many reads as writes. Until another cluster appears, its retries rely on the caches.
-	var retried map[string]bool
+	var retried map[hostKey]bool
 	if last := g.checked.Load(); last != nil && !competesWithOtherClusters {
 		retried = *last
 	}
@@ -93,11 +93,14 @@ func (g *nameGuard) refreshedFor(
 }
 
 // noteChecked remembers the names of the entries that are not created yet, and whose owners were read now or for an earlier attempt.
-func (g *nameGuard) noteChecked(entries []*write.Entry, earlier map[string]bool, outdated map[zones.ViewZone]error) {
-	names := map[string]bool{}
+func (g *nameGuard) noteChecked(entries []*write.Entry, earlier map[hostKey]bool, outdated map[zones.ViewZone]error) {
+	names := map[hostKey]bool{}
 	for _, x := range entries {
-		if x.Old == nil && earlier[x.Unit] || x.CreatesRecord() && len(outdated) == 0 {
-			names[x.Unit] = true
+		if x.View == nil {
+			continue
+		}
+		if name := (hostKey{x.View.Name, x.Unit}); x.Old == nil && earlier[name] || x.CreatesRecord() && len(outdated) == 0 {
+			names[name] = true
 		}
 	}
 	g.checked.Store(&names)
@@ -125,7 +128,7 @@ func (g *nameGuard) refreshAndList(
 }
 
 // refreshNeededBy returns what must be read again to know the owners of the names that the entries share, or create for the first time.
-func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snapshot, retried map[string]bool) zones.Refresh {
+func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snapshot, retried map[hostKey]bool) zones.Refresh {
 	isShared := func(x *write.Entry) bool {
 		return g.results.SharePolicies(x.View)[x.Unit].Share || snapshot.SharedAt(x.View, x.Unit) != nil
 	}
@@ -134,7 +137,7 @@ func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snap
 		if x.Refused == nil && isShared(x) {
 			needed.AddZone(x.View.In(x.Zone))
 		}
-		if x.CreatesRecord() && g.rules.Exclusive() && !x.View.Local && !retried[x.Unit] {
+		if x.CreatesRecord() && g.rules.Exclusive() && !x.View.Local && !retried[hostKey{x.View.Name, x.Unit}] {
 			g.addOwnershipRecords(needed, snapshot.Zoning, x.Unit)
 		}
 	}

@@ -40,6 +40,8 @@ type retainer struct {
 	deletions *deletion.Tracker
 	// whyOwnerIDIsInUse returns why another running cluster may have written the records of an owner ID in a zone, or "".
 	whyOwnerIDIsInUse func(ctx context.Context, zone *zones.Content, owner string) string
+	// whyCopyMayRun returns why a cluster that has copied our owner ID may have written records before this process started, or "".
+	whyCopyMayRun func(ctx context.Context, snapshot *zones.Snapshot) string
 
 	log     *slog.Logger
 	warn    func(ctx context.Context, reason, message string) // see Config.Warn

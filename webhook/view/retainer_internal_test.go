@@ -31,6 +31,7 @@ func retainerWith(t *testing.T, records ...string) (*retainer, adjustInput) {
 		},
 
 		whyOwnerIDIsInUse: func(context.Context, *zones.Content, string) string { return "" },
+		whyCopyMayRun:     func(context.Context, *zones.Snapshot) string { return "" },
 	}
 	return r, adjustInput{in: &request{registry: lister.Registry}, known: r.facts.of(nil, lister.Last()), snapshot: lister.Last()}
 }

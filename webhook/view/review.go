@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -19,14 +20,20 @@ func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate,
 	}
 	reported := a.in.byHost(hosts)
 	rules := r.rules.InParts(a.known) // applies the rules to one name after the other
+	whyCopyMayRun := sync.OnceValue(func() string { return r.whyCopyMayRun(ctx, a.snapshot) })
 	for _, candidate := range candidates {
 		decide := func() retention.Finding {
 			return rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name]))
 		}
-		if why := r.whyOwnerIDIsInUse(ctx, a.snapshot.ContentOf(candidate.Zone()), candidate.Owner()); why != "" {
-			r.deletions.SetFindingBesideOtherCluster(candidate, why, r.confirmed.get(), decide)
-		} else {
+		why := r.whyOwnerIDIsInUse(ctx, a.snapshot.ContentOf(candidate.Zone()), candidate.Owner())
+		if why == "" {
 			candidate.SetFinding(decide())
+			if candidate.Finding().Ground == retention.Gone && !candidate.Record.WasRequested() {
+				why = whyCopyMayRun()
+			}
+		}
+		if why != "" {
+			r.deletions.SetFindingBesideOtherCluster(candidate, why, r.confirmed.get(), decide)
 		}
 	}
 }

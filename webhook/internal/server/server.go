@@ -192,13 +192,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
 	s.readyz.hasPeers = f.Server.Lease != "" && !f.Server.SingleReplica
-	s.readyz.published = func() error {
-		p := s.Current().Provider()
-		if s.leadership.election != nil && s.leadership.leaderAddress() != "" {
-			return errors.Join(p.Published(), p.LacksHeldNames())
-		}
-		return p.Published()
-	}
+	s.readyz.published = func() error { return errors.Join(s.Current().Provider().Published(), s.LacksNamesOfLeader()) }
 
 	return func() {
 		s.saveState(context.WithoutCancel(ctx))

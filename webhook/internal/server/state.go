@@ -25,15 +25,16 @@ import (
 // savedState is what protects names and must survive a restart or a change of the leader. docs/design lists what else protects names, and
 // where that is stored.
 type savedState struct {
-	Deletions []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
-	Targets   healthcheck.State            `json:"targets,omitempty"`
-	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
-	Edits     view.Edits                   `json:"edits,omitzero"`
-	Created   view.Created                 `json:"created,omitempty"`
-	Holders   policy.Holders               `json:"holders,omitempty"`
-	Silences  []view.Silence               `json:"silentClusters,omitempty"`
-	Events    events.Open                  `json:"openEvents,omitempty"`
-	Restore   savedRestore                 `json:"restore,omitzero"`
+	Deletions  []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
+	Targets    healthcheck.State            `json:"targets,omitempty"`
+	Backends   map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
+	Edits      view.Edits                   `json:"edits,omitzero"`
+	Created    view.Created                 `json:"created,omitempty"`
+	Holders    policy.Holders               `json:"holders,omitempty"`
+	Silences   []view.Silence               `json:"silentClusters,omitempty"`
+	Events     events.Open                  `json:"openEvents,omitempty"`
+	Restore    savedRestore                 `json:"restore,omitzero"`
+	LocalZones []string                     `json:"localZones,omitempty"`
 }
 
 // savedRestore is until when an installation waits for the objects of a restore. A Lease from a backup has another UID, so the wait then
@@ -61,7 +62,8 @@ const (
 type stateStore struct {
 	*statelease.Lease // nil: the state is lost when the program exits
 
-	isFollowed atomic.Bool // followLeader has read the Lease
+	isFollowed  atomic.Bool              // followLeader has read the Lease
+	leaderZones atomic.Pointer[[]string] // its savedState.LocalZones; nil before that
 
 	mu       sync.Mutex // held while the Lease is read or written
 	text     string     // the content of the Lease when it was last read or written
@@ -207,7 +209,7 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{
 		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
-		Holders: p.Holders(), Silences: p.Silences(),
+		Holders: p.Holders(), Silences: p.Silences(), LocalZones: p.LocalZones(),
 	}
 	s.mu.Unlock()
 	if ends := p.RestoreEnds(); !ends.IsZero() {
@@ -282,6 +284,9 @@ func (s *Server) followLeader(ctx context.Context) error {
 	p := s.Current().Provider()
 	p.RestoreHolders(state.Holders)
 	s.resumeRestore(p, state.Restore)
+	if err == nil {
+		s.state.leaderZones.Store(&state.LocalZones)
+	}
 	if text != "" {
 		s.followEdits(ctx, p, state.Edits)
 	}
@@ -302,4 +307,13 @@ func (s *Server) followEdits(ctx context.Context, p *view.Provider, ofLeader vie
 			p.UseConfirmations(namesOf(all))
 		}
 	}
+}
+
+// LacksNamesOfLeader returns why the local views of a standby replica must not replace those of the leader, or nil.
+func (s *Server) LacksNamesOfLeader() error {
+	zones := s.state.leaderZones.Load()
+	if zones == nil || s.leadership.leaderAddress() == "" {
+		return nil
+	}
+	return s.Current().Provider().LacksHeldNames(*zones)
 }

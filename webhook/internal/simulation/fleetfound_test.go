@@ -128,6 +128,11 @@ func ownerHistories() map[string]*fleetHistory {
 	exclusive := fleetSettings{Exclusive: true, Heartbeat: true}
 	inBothViews := &app{Host: www, Class: bothViews}
 	return map[string]*fleetHistory{
+		"the owners are read again for a second view": {
+			Settings: fleetSettings{Exclusive: true},
+			Spokes:   []spokeSettings{{Name: green, Cached: true, Apps: []app{{Host: challenge}}}, withWWW(blue, shareUnset)},
+			Steps:    []fleetStep{{In: green, Put: &app{Host: challenge, Class: bothViews}}},
+		},
 		"another cluster makes an internal name public": {
 			Settings: exclusive,
 			Spokes:   []spokeSettings{withWWW(blue, shareUnset), {Name: green}},

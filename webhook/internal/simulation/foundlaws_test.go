@@ -374,6 +374,13 @@ func excludedHistories() map[string]*history {
 			withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd").excluded(), ingress("o2", www, "lb.example.net").ofKind("crd")).
 			then(step{Wait: 2 * time.Minute}),
 
+		"a public address is kept beside the private one of a dropped object": withRules(
+			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepAliases: true}).
+			where(func(h *history) { h.Exclusion = byAddressRule }).
+			withSources("crd").
+			withObjects(ingress("o1", www, "198.51.100.1").ofKind("crd"), ingress("o2", www, "10.66.0.2").ofKind("crd").excluded()).
+			then(step{Wait: 2 * time.Minute}),
+
 		"a dropped object does not replace the default target": withoutRules().
 			where(forcesDefaultTarget).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),

@@ -167,7 +167,7 @@ func (r *podsRun) compare(ctx context.Context, w world, alone *settled) {
 
 // isReady reports whether the pod gets queries, although a mistyped target may have cost it names.
 func (p *pod) isReady() bool {
-	return p.PageSource().Health().Standby == "" || p.Current().Provider().LacksHeldNames() == nil
+	return p.PageSource().Health().Standby == "" || p.Current().Provider().LacksHeldNames(nil) == nil
 }
 
 func (r *podsRun) leader() *pod {

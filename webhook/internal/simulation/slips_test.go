@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -42,6 +43,7 @@ type slipCluster struct {
 	*cluster
 	network *network
 	world   world
+	webhook *replica
 	stop    func()
 }
 
@@ -123,6 +125,7 @@ func (c *slipCluster) setObjects(all []object) {
 func (c *slipCluster) start(ctx context.Context) {
 	c.setWorld(c.world)
 	webhook := c.startWebhook(ctx, c.network, c.file(c.world.config), c.log)
+	c.webhook = webhook
 	synctest.Wait()
 	c.connect(func() http.Handler { return webhook.handler }, 0)
 	ctx, cancel := context.WithCancel(ctx)
@@ -260,11 +263,20 @@ func (r *slipRun) copyValues(ctx context.Context) {
 	if r.lacking(internalServer, []string{host}) != nil {
 		r.first.fail(allReturn, "the second cluster has not published %s", host)
 	}
+	r.first.restart(ctx)
+	time.Sleep(2 * time.Minute)
 	r.expectUnchanged(r.takeChanged())
 	second.setObjects(nil)
 	time.Sleep(time.Minute + slipReaction)
 	r.expectGone(internalServer, []string{host})
 	second.stop()
+	for _, server := range r.zones.servers { // as after an hour
+		for _, record := range server.records() {
+			if share.IsHeartbeat(record.Name) && !strings.Contains(record.Values[0], must(r.first.webhook.ClusterID(ctx))) {
+				server.Remove(zoneOf(server.number, record.Name), record.Key)
+			}
+		}
+	}
 }
 
 // noteChange is called after a webhook has changed a zone.

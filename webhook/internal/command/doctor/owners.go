@@ -218,7 +218,10 @@ func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installati
 	case !isEnabled:
 		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
 			"unless another cluster has the same ID, delete "+installation.Record().String())
-	case len(names) > 0 && exists && !isCurrent: // the running webhook reports why it cannot write its first heartbeat
+	case len(names) > 0 && !exists: // narrow permissions are no fault, and the running webhook reports any other cause
+		z.add(skipped, "owners", "this cluster has no heartbeat here, so one with a copied owner ID could delete its names. "+
+			"The webhook writes one if it may create TXT records named _clusters._*", "")
+	case len(names) > 0 && !isCurrent:
 		z.add(warning, "owners", "this cluster has no current heartbeat here, so other clusters can take over its names",
 			"check that the webhook runs, and that it may write TXT records named _clusters._* in the zone, or in a domain with all its names")
 	}

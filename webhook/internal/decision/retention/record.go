@@ -54,6 +54,9 @@ func NewRecord(view, name, typ, setID string, values []string, object string, ha
 	return r
 }
 
+// WasRequested reports whether this process has seen a request for the record.
+func (r *Record) WasRequested() bool { return r.RequestedAt.After(time.Unix(0, 0)) }
+
 // TypeGroup returns "" for A, AAAA and CNAME, because one of them can replace another, and all other types unchanged.
 func TypeGroup(typ string) string {
 	if typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA || typ == endpoint.RecordTypeCNAME {

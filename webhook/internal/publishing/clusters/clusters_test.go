@@ -157,8 +157,13 @@ func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
 	h := second.heartbeats("two")
 	second.run(t, h.Update)
 	why := h.WhyOwnerIDIsInUse(t.Context(), second.run(t, h.Update), "")
-	if !strings.Contains(why, "the same owner ID") || second.writes != 0 || !slices.Equal(second.warnings, []string{"OwnerIDInUse"}) {
+	if !strings.Contains(why, "the same owner ID") || second.writes != 1 || !slices.Equal(second.warnings, []string{"OwnerIDInUse"}) {
 		t.Errorf("got %q, %d writes, and the warnings %q", why, second.writes, second.warnings)
+	}
+	ofFirst := first.heartbeats("one")
+	snapshot := first.run(t, func(ctx context.Context) error { _, err := ofFirst.Zones.ListBeforeWrite(ctx); return err })
+	if ofFirst.WhyOwnerIDIsInUse(t.Context(), snapshot, "") != "" || ofFirst.WhyCopyMayRun(t.Context(), ofFirst.Zones.Last()) == "" {
+		t.Error("the first cluster must keep its heartbeat, and find that of the copy")
 	}
 }
 

@@ -16,6 +16,7 @@ type HeartbeatMemory struct {
 	listAfter time.Time // the earliest time at which a failed listing is repeated; only Heartbeats.Update uses it
 
 	mu         sync.Mutex
+	identity   string                       // of this cluster; "" while it is unknown
 	announcers map[zoneKey]*share.Announcer // each decides when the heartbeat of its zone is due
 	problems   map[zoneKey]problem.Problem  // why the heartbeat of a zone is not written
 	deniedAt   map[zoneKey]time.Time        // by domain: when the DNS service has denied a new heartbeat
@@ -41,6 +42,18 @@ func (m *HeartbeatMemory) announcer(at zones.ViewZone) *share.Announcer {
 		m.announcers[key] = &share.Announcer{}
 	}
 	return m.announcers[key]
+}
+
+func (m *HeartbeatMemory) noteClusterID(id string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.identity = id
+}
+
+func (m *HeartbeatMemory) clusterID() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.identity
 }
 
 // noteProblem stores the problem of a zone, and reports whether the zone had none before.

@@ -37,16 +37,16 @@ type Heartbeats struct {
 	Warn   func(ctx context.Context, reason, message string) // may be nil
 }
 
-// Exist reports whether the last listing of a zone has a heartbeat with this owner ID.
-func (h *Heartbeats) Exist() bool {
+// Exist reports whether the last listing of a zone has a heartbeat of this cluster. While its identity is unknown, every heartbeat with its
+// owner ID counts.
+func (h *Heartbeats) Exist() bool { return h.existFor(h.Memory.clusterID()) }
+
+func (h *Heartbeats) existFor(cluster string) bool {
 	snapshot := h.Zones.Last()
 	if h.Cluster == nil || snapshot == nil {
 		return false
 	}
-	return slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
-		_, found := l.Shared.OwnInstallation()
-		return found
-	})
+	return slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool { return l.Shared.HasHeartbeatOf(cluster) })
 }
 
 // MayShareOwnerID reports whether a zone may have the heartbeat of another cluster with this owner ID.
@@ -57,7 +57,8 @@ func (h *Heartbeats) haveWork() bool {
 	if h.Cluster == nil || h.DryRun {
 		return false
 	}
-	return h.Enabled || h.Exist()
+	const anyCluster = ""
+	return h.Enabled || h.existFor(anyCluster)
 }
 
 // Update writes the heartbeats that are due, or removes them if they are turned off. Calls must not overlap.
@@ -138,6 +139,7 @@ func (h *Heartbeats) domainFor(content *zones.Content, snapshot *zones.Snapshot,
 // review reports the zones in which this cluster cannot have a heartbeat, and returns the changes that are due.
 func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
 	clusterID, clusterErr := h.Cluster(ctx)
+	h.Memory.noteClusterID(clusterID)
 	own := share.Installation{Owner: h.Owner, Cluster: clusterID, Version: h.Version, LastSeen: time.Now()}
 	wantsHeartbeat := h.Enabled && !h.IsRemoved()
 	isUnlisted := func(zone zoneKey) bool {
@@ -170,6 +172,9 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		case domain == "", time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
 			h.Memory.forgetProblem(content.ViewZone)
 		}
+		if ofCopy := h.Memory.announcer(content.ViewZone).CopyDue(content.Shared, own, wantsHeartbeat); len(changes) == 0 && ofCopy != nil {
+			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: ofCopy, isOfCopy: true})
+		}
 	}
 	return updates
 }
@@ -182,6 +187,12 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 		}
 		return err
 	})()
+	if u.isOfCopy { // the zone already has a problem that says more
+		if err != nil {
+			h.Memory.announcer(u.ViewZone).CopyFailed(time.Now())
+		}
+		return
+	}
 	if key := u.changes[0].Key(); u.changes[0].Old == nil && u.result == write.SharedDenied {
 		// Narrow permissions are no fault. doctor says what is unprotected, if no other domain is allowed either.
 		h.Memory.noteDenied(u.View, dnsname.Parent(dnsname.Parent(key.Name)))
@@ -224,6 +235,25 @@ func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Conte
 		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
 		"If this cluster replaces that one, run `spokedns confirm`, or wait for an hour without a new heartbeat",
 		existing.Owner, existing.Record().Name)
+}
+
+// WhyCopyMayRun returns a message if another cluster has a copy of this owner ID, and a current heartbeat in any zone. Otherwise it returns
+// "".
+func (h *Heartbeats) WhyCopyMayRun(ctx context.Context, snapshot *zones.Snapshot) string {
+	for _, content := range snapshot.Contents {
+		if h.Cluster == nil || content.Shared == nil {
+			continue
+		}
+		if _, hasAny := content.Shared.RunningCopy(h.Owner, "", time.Now()); !hasAny {
+			continue
+		}
+		clusterID, _ := h.Cluster(ctx) // without an identity, every copy is another cluster
+		if other, found := content.Shared.RunningCopy(h.Owner, clusterID, time.Now()); found {
+			return fmt.Sprintf("it may belong to another cluster that runs with the same owner ID %q (%s). Give that cluster its own ID, "+
+				"or run `spokedns confirm`", h.Owner, other.Record().Name)
+		}
+	}
+	return ""
 }
 
 const noHeartbeatProblem = ""

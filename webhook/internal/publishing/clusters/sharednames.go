@@ -155,10 +155,11 @@ func (s *SharedNames) run(ctx context.Context, u *sharedUpdate, snapshot *zones.
 // sharedUpdate is an update of the shared names in one zone.
 type sharedUpdate struct {
 	zones.ViewZone
-	monitor *share.HeartbeatMonitor
-	changes []backend.Change
-	result  write.SharedResult
-	err     error
+	isOfCopy bool // it changes the heartbeat of a copy
+	monitor  *share.HeartbeatMonitor
+	changes  []backend.Change
+	result   write.SharedResult
+	err      error
 
 	lastSeen time.Time // for a heartbeat, the time of the one that it replaces
 

@@ -22,6 +22,8 @@ type Announcer struct {
 	other    lastHeartbeat // of another cluster with the same owner ID
 	listedAt time.Time
 	retryAt  time.Time
+
+	retryCopyAt time.Time
 }
 
 // Due returns the change of the heartbeat, if one is due. z was listed at listedAt, and own.LastSeen is the current time. A new heartbeat

@@ -28,7 +28,8 @@ type Installation struct {
 	Version  string    // of its webhook; "" if Cluster is ""
 	LastSeen time.Time // by its own clock; zero without a heartbeat
 
-	txt *backend.RRset // nil if Cluster is ""
+	txt    *backend.RRset // nil if Cluster is ""
+	isCopy bool           // another cluster has the heartbeat of its owner ID
 }
 
 const (
@@ -63,10 +64,17 @@ func installationKey(owner, domain string) backend.Key {
 	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:hashBytesInName], domain), Type: "TXT"}
 }
 
+func (i Installation) key(domain string) backend.Key {
+	if i.isCopy {
+		return installationKey(i.Owner+" "+i.Cluster, domain)
+	}
+	return installationKey(i.Owner, domain)
+}
+
 func (i Installation) encode(domain string) *backend.RRset {
 	value := fmt.Sprintf("%sowner=%s cluster=%s version=%s at=%s", installationHeader,
 		url.PathEscape(i.Owner), url.PathEscape(i.Cluster), url.PathEscape(i.Version), i.LastSeen.UTC().Format(time.RFC3339))
-	return &backend.RRset{Key: installationKey(i.Owner, domain), Values: []string{value}}
+	return &backend.RRset{Key: i.key(domain), Values: []string{value}}
 }
 
 // decodeInstallation reads the result of encode. It ignores fields that a later release may add.
@@ -83,7 +91,8 @@ func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok boo
 	at, err := time.Parse(time.RFC3339, fields["at"])
 	i = Installation{Owner: fields["owner"], Cluster: fields["cluster"], Version: fields["version"], LastSeen: at, txt: txt}
 	isComplete := hasHeader && err == nil && i.Cluster != ""
-	return i, isComplete && backend.InZone(i.domain(), zone) && txt.Key == installationKey(i.Owner, i.domain())
+	i.isCopy = txt.Key != i.key(i.domain())
+	return i, isComplete && backend.InZone(i.domain(), zone) && txt.Key == i.key(i.domain())
 }
 
 // domain returns the domain in which the installation has its TXT record.
@@ -94,6 +103,10 @@ func IsHeartbeat(name string) bool { return strings.HasPrefix(name, heartbeatsLa
 
 // addInstallation stores an installation. If an owner has several, all clusters choose the same one, and prefer that of the whole zone.
 func (z *Zone) addInstallation(i Installation) {
+	if i.isCopy {
+		z.copies = append(z.copies, i)
+		return
+	}
 	other, hasOther := z.installations[i.Owner]
 	if !hasOther || cmp.Or(len(i.txt.Name)-len(other.txt.Name), strings.Compare(i.txt.Name, other.txt.Name)) < 0 {
 		z.installations[i.Owner] = i

@@ -56,6 +56,7 @@ type Zone struct {
 	listed        []backend.RRset
 	heartbeats    heartbeats
 	installations map[string]Installation            // those with a TXT record of their own, by owner ID
+	copies        []Installation                     // those beside the heartbeat of another cluster with their owner ID
 	presence      map[string]Presence                // the state of the other clusters; nil means that all are running
 	byName        func() map[string][]*backend.RRset // the existing records
 	beforeRetry   *Zone                              // the zone at the start of an Apply, if this one was listed after a conflict
@@ -66,7 +67,7 @@ type Zone struct {
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
 	var allHosts map[string]bool
 	z := parseZone(name, listed, registry, last, subzones, allHosts)
-	hasSharedRecords := z.Shared() || len(z.installations) > 0
+	hasSharedRecords := z.Shared() || len(z.installations)+len(z.copies) > 0
 	isSameListing := z == last
 	if isSameListing || !hasSharedRecords {
 		return z
@@ -206,7 +207,7 @@ func (z *Zone) withoutOthers() []backend.RRset {
 	if z.heartbeats.txt != nil {
 		hidden[z.heartbeats.txt.Key] = true
 	}
-	for _, i := range z.installations {
+	for _, i := range slices.AppendSeq(slices.Clone(z.copies), maps.Values(z.installations)) {
 		hidden[i.txt.Key] = true
 	}
 	for _, host := range z.hosts() {
