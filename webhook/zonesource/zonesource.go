@@ -18,7 +18,7 @@ type Object struct {
 	Labels          map[string]string
 	Created         time.Time
 	Zone            string // spec.zoneName, not canonical
-	Leaving         bool   // the object is being deleted
+	Leaving         bool   // the object is being deleted, and awaits no confirmation
 	Ready           bool   // the Ready condition is true: the name servers serve the zone
 	Message         string // the message of the Ready condition
 	Unaccepted      bool   // the Ready condition says that the object is rejected, or selects no server that allows it
@@ -47,7 +47,7 @@ type State string
 const (
 	Ready   State = "ready"   // names are published in the zone
 	Unready State = "unready" // the object is not ready; names are published if the zone is served anyway
-	Leaving State = "leaving" // its object is being deleted
+	Leaving State = "leaving" // its object is being deleted, and awaits no confirmation
 	Refused State = "refused" // the zone has an invalid name, or overlaps a zone of another view
 )
 

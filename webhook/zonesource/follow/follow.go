@@ -21,6 +21,9 @@ import (
 // collection is the URL path of the DNSZones in all namespaces. v1alpha1 is their only version.
 const collection = "/apis/dns.spokedns.io/v1alpha1/dnszones"
 
+// finalizer keeps a DNSZone for as long as zonecontroller has its zone on a server.
+const finalizer = "dns.spokedns.io/zonecontroller"
+
 // Source watches the DNSZones. It is safe for concurrent use.
 type Source struct {
 	api *listwatch.Client
@@ -140,10 +143,12 @@ func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 			Labels            map[string]string `json:"labels"`
 			CreationTimestamp time.Time         `json:"creationTimestamp"`
 			DeletionTimestamp *time.Time        `json:"deletionTimestamp"`
+			Finalizers        []string          `json:"finalizers"`
 		} `json:"metadata"`
 		Spec struct {
 			ZoneName        string   `json:"zoneName"`
 			ChildNamespaces []string `json:"childNamespaces"`
+			DeletionPolicy  string   `json:"deletionPolicy"`
 		} `json:"spec"`
 		Status struct {
 			Conditions []struct {
@@ -160,9 +165,11 @@ func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 	err := read(&z)
 	o := zonesource.Object{
 		Namespace: z.Metadata.Namespace, Name: z.Metadata.Name, Labels: z.Metadata.Labels,
-		Created: z.Metadata.CreationTimestamp, Leaving: z.Metadata.DeletionTimestamp != nil, Zone: z.Spec.ZoneName,
-		ChildNamespaces: z.Spec.ChildNamespaces,
+		Created: z.Metadata.CreationTimestamp, Zone: z.Spec.ZoneName, ChildNamespaces: z.Spec.ChildNamespaces,
 	}
+	// zonecontroller serves a deleted DNSZone until the deletion is confirmed with a policy, or needs no confirmation. In the second case,
+	// it removes its finalizer, or reports why that takes time.
+	isRemoved := z.Spec.DeletionPolicy != "" || !slices.Contains(z.Metadata.Finalizers, finalizer)
 	for _, s := range z.Status.Servers {
 		o.Servers = append(o.Servers, s.Name)
 	}
@@ -171,7 +178,9 @@ func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 			o.Ready = c.Status == "True"
 			o.Message = c.Message
 			o.Unaccepted = c.Reason == "NotAccepted" || c.Reason == "NoServers"
+			isRemoved = isRemoved || c.Reason == "Deleting"
 		}
 	}
+	o.Leaving = z.Metadata.DeletionTimestamp != nil && isRemoved
 	return key{o.Namespace, o.Name}, o, err
 }

@@ -115,9 +115,22 @@ func TestObjects(t *testing.T) {
 		expect("ready", want)
 
 		one.DeletionTimestamp = &metav1.Time{Time: time.Now()}
+		one.Finalizers = []string{"example.org/other", v1alpha1.Finalizer}
 		s.Apply(encode(t, one))
+		expect("awaiting a confirmation", want)
+
 		want.Leaving = true
-		expect("being deleted", want)
+		for label, change := range map[string]func(*v1alpha1.DNSZone){
+			"confirmed":     func(z *v1alpha1.DNSZone) { z.Spec.DeletionPolicy = v1alpha1.Delete },
+			"retained":      func(z *v1alpha1.DNSZone) { z.Spec.DeletionPolicy = v1alpha1.Retain },
+			"being removed": func(z *v1alpha1.DNSZone) { z.Status.Conditions[1].Reason = "Deleting" },
+			"removed":       func(z *v1alpha1.DNSZone) { z.Finalizers = z.Finalizers[:1] },
+		} {
+			changed := one.DeepCopy()
+			change(changed)
+			s.Apply(encode(t, *changed))
+			expect(label, want)
+		}
 
 		s.Delete(encode(t, one))
 		expect("gone")
