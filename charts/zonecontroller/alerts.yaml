@@ -7,10 +7,10 @@ alerts:
     severity: critical
     summary: zonecontroller has no leader, or two. Changes may not be published.
   - alert: SpokednsZoneNotServed
-    expr: 'max(spokedns_zone_servers{state="Failed", {{ $of }}}) > 0'
+    expr: 'max(spokedns_zone_servers{state="Failed", {{ $of }}}) > 0 or max(spokedns_zone_degraded{reason="DeletionBlocked", {{ $of }}}) > 0'
     for: 5m
     severity: critical
-    summary: 'Zones are missing on servers that should serve them, or their DNSSEC keys or signatures are not valid ({{ "{{ $value }}" }} cases). The DNSZone''s status shows where, and why.'
+    summary: 'Zones are missing on servers that should serve them, have invalid DNSSEC keys or signatures, or would lose most of their records ({{ "{{ $value }}" }} cases). The DNSZone''s status shows where, and why.'
   - alert: SpokednsZoneSlow
     expr: 'max(spokedns_zone_servers{state=~"Pending|Provisioned|Behind|Leaving", {{ $of }}}) > 0'
     for: 30m
@@ -37,7 +37,7 @@ alerts:
     severity: warning
     summary: A server repeatedly loses zones or their content. zonecontroller restored them each time.
   - alert: SpokednsZoneDegraded
-    expr: 'max by (reason) (spokedns_zone_degraded{reason!="ServersFailing", {{ $of }}}) > 0'
+    expr: 'max by (reason) (spokedns_zone_degraded{reason!~"ServersFailing|DeletionBlocked", {{ $of }}}) > 0'
     for: 15m
     severity: warning
     summary: '{{ "{{ $value }}" }} DNSZones differ between primaries, as after a restored backup, or are not served as specified ({{ "{{ $labels.reason }}" }}).'

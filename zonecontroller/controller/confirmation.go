@@ -46,6 +46,11 @@ func (r *reconciliation) harmlessPolicy(ctx context.Context) (v1alpha1.DeletionP
 	if isContinued, err := r.isContinued(ctx, servers); err != nil || isContinued {
 		return v1alpha1.Delete, err
 	}
+	if r.blocksNamespace(ctx) {
+		r.Log.Warn("the zone stays on its servers, because its namespace was deleted with many DNSRecords", "zone", r.state.key)
+		r.Metrics.orphans.Inc()
+		return v1alpha1.Retain, nil
+	}
 
 	hasNames, isKnown := r.hasNames(ctx, servers)
 	switch {
@@ -80,7 +85,7 @@ func (r *reconciliation) isContinued(ctx context.Context, servers []*zoneServer)
 			set, isPublished := r.state.owners.versions[keyOf(&record)]
 			return isPublished && !next.requested.has(set.Key)
 		}
-		if next != nil && s.role == v1alpha1.Primary && !slices.ContainsFunc(r.records, losesName) {
+		if next != nil && s.role == v1alpha1.Primary && !slices.ContainsFunc(r.records, losesName) && !r.state.owners.losesManyTo(next) {
 			return true, nil
 		}
 	}

@@ -49,7 +49,7 @@ func (e *Events) zone(z *v1alpha1.DNSZone, reason, format string, args ...any) {
 
 // isAboutLastingState reports whether a reason is found in every reconciliation, and not only after a change.
 func isAboutLastingState(reason string) bool {
-	return slices.Contains([]string{EventDiffer, EventNotAccepted, EventLost, EventNewKeys, EventRefused, EventUnconfirmed}, reason)
+	return slices.Contains([]string{EventDiffer, EventNotAccepted, EventLost, EventNewKeys, EventRefused, EventUnconfirmed, EventBlocked}, reason)
 }
 
 // record creates an Event about a record that cannot be published.
@@ -65,7 +65,7 @@ func (e *Events) write(o runtime.Object, reason, note string) {
 	kind := corev1.EventTypeNormal
 	switch reason {
 	case EventLost, EventBehind, EventDiffer, EventOrphaned, EventNotAccepted, EventRecord, EventNewKeys, EventUnsigned, EventRefused,
-		EventKeysRemoved, EventUnconfirmed:
+		EventKeysRemoved, EventUnconfirmed, EventBlocked:
 		kind = corev1.EventTypeWarning
 	}
 	e.recorder.Eventf(o, nil, kind, reason, "Publish", "%s", note)

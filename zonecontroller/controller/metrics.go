@@ -104,7 +104,7 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge(m.zones, sum.zones)
 	for _, reason := range []string{
 		ReasonServersFailing, ReasonPrimariesDiffer, ReasonZoneRefused, ReasonLedger, v1alpha1.ReasonHidden,
-		v1alpha1.ReasonDuplicateZone, ReasonRestoring, ReasonHeld, ReasonFrozen, ReasonUnknownKey,
+		v1alpha1.ReasonDuplicateZone, ReasonRestoring, ReasonHeld, ReasonDeletionBlocked, ReasonFrozen, ReasonUnknownKey,
 	} {
 		gauge(m.degraded, sum.degraded[reason], reason)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
+	"github.com/spokedns/spokedns/zonecontroller/internal/limit"
 )
 
 // awaitRecords is how long the records of missing DNSRecords are kept after the last of the others has arrived.
@@ -30,6 +31,8 @@ type ownership struct {
 	missing      map[types.NamespacedName]bool // the DNSRecords of the former DNSZone that have not arrived at this one
 	missingSince time.Time
 
+	limit limit.State // the recent losses, and the RRsets whose deletion is blocked
+
 	unsavedMarks map[backend.Key]bool // marks of copies that the ledger has not accepted yet
 
 	formerVersions []string // digests of RRsets that we have deleted or replaced, the oldest first
@@ -39,7 +42,7 @@ type ownership struct {
 func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, records []v1alpha1.DNSRecord, now time.Time) *ownership {
 	o := &ownership{
 		ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now,
-		unsavedMarks: map[backend.Key]bool{}, formerVersions: c.Zone().FormerVersions,
+		unsavedMarks: map[backend.Key]bool{}, formerVersions: c.Zone().FormerVersions, limit: limit.State{Block: c.Zone().Block},
 	}
 	saved := c.Zone()
 	if saved.UID == zone {
@@ -147,7 +150,7 @@ func (o *ownership) history(kept keptRecords) content.History {
 
 // save stores the ownership together with the other facts about the zone in next, whose UID is that of the current DNSZone.
 func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
-	next.Ledger, next.FormerVersions = o.saved().Ledger, o.formerVersions
+	next.Ledger, next.FormerVersions, next.Block = o.saved().Ledger, o.formerVersions, o.limit.Block
 	if len(o.missing) > 0 { // the former UID makes the next process wait, too
 		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
 		next.UID, next.RenamedTo = o.saved().UID, o.saved().RenamedTo
@@ -179,7 +182,7 @@ func (o *ownership) merge(
 	next.UID, next.RenamedTo, next.Missing = first.UID, first.RenamedTo, wait
 	if o.isEmpty() {
 		next.Signing, next.ServerReferences, next.RecordReferences = first.Signing, first.ServerReferences, first.RecordReferences
-		next.FormerVersions = first.FormerVersions
+		next.FormerVersions, next.Block = first.FormerVersions, first.Block
 	}
 	// The servers are saved after all versions, because the next process does not repeat the merge once it finds them.
 	if err := o.checkpoint.Save(ctx, next, versions); err != nil {

@@ -21,6 +21,7 @@ const (
 	ReasonLedger          = "Ledger"          // Degraded: the ledger cannot be written, so no new records are published
 	ReasonRestoring       = "Restoring"       // Degraded: DNSRecords are missing after a restore, and their records are still kept
 	ReasonHeld            = "Held"            // Degraded: an edit is probably a mistake, so what it would remove is kept
+	ReasonDeletionBlocked = "DeletionBlocked" // Degraded: the zone would lose most of its records, so they stay until a confirmation
 	ReasonFrozen          = "Frozen"          // Degraded: an administrator has suspended updates on a primary, and changes are waiting
 	ReasonUnknownKey      = "UnknownKey"      // Degraded: a primary does not have a key of updateKeys
 )
@@ -68,6 +69,7 @@ const (
 	EventUnsigned    = "Unsigned"    // signing was switched off
 	EventKeysRemoved = "KeysRemoved" // TSIG keys have lost their access to the zone
 	EventUnconfirmed = "Unconfirmed" // the DNSZone was deleted, and its zone stays until a confirmation
+	EventBlocked     = "DeletionBlocked"
 	EventRefused     = "ServersFailing"
 	EventNotAccepted = "NotAccepted"
 	EventRecord      = "NotPublished" // a record cannot be published

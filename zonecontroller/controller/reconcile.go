@@ -185,9 +185,11 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	if err := r.forgetDeleted(ctx); err != nil {
+	left, err := r.findDeleted(ctx)
+	if err != nil {
 		return result{}, err
 	}
+	blocked := r.limitDeletions(left, childZones(r.below, selected))
 
 	// Read the servers.
 	primaries, secondaries := r.openServers(ctx, selected)
@@ -247,7 +249,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 
 	// Save the checkpoint, and write the status.
 	problems := slices.Concat(
-		r.unconfirmed, plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
+		blocked, r.unconfirmed, plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
 	existingMarks, newMarks := copyMarks(plan, primaries)
@@ -264,7 +266,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	keepsFormerRecords := r.kept.areElsewhere || len(r.kept.held) > 0
 	return result{
 		again:       restoredLostZone || mustRaiseSerial || hasServerLeft,
-		due:         []time.Time{r.state.owners.deadline(), r.referencesDue},
+		due:         []time.Time{r.state.owners.deadline(), r.state.owners.limit.Due(), r.referencesDue},
 		incomplete:  keepsFormerRecords || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()

@@ -22,7 +22,7 @@ import (
 // keptRecords are the DNSRecords whose published versions are kept although they are not in the zone.
 type keptRecords struct {
 	held   map[types.NamespacedName]bool // they have left it by mistake, see holdRecords
-	absent map[types.NamespacedName]bool // they are missing, or still in the parent zone
+	absent map[types.NamespacedName]bool // they are missing, their deletion is blocked, or they are still in the parent zone
 	// areElsewhere means that some are in another zone, whose events do not cause a reconciliation of this one.
 	areElsewhere bool
 }
@@ -38,19 +38,23 @@ func presentAmong(records []v1alpha1.DNSRecord) map[types.NamespacedName]bool {
 	return present
 }
 
-// forgetDeleted removes the published versions of objects that have left the zone, and notes in r.kept why others stay.
-func (r *reconciliation) forgetDeleted(ctx context.Context) error {
-	owners, present := r.state.owners, presentAmong(r.records)
+// findDeleted returns the published versions of objects that were deleted, deselected or forbidden. It forgets those that another zone
+// answers now, and notes in r.kept why others stay.
+func (r *reconciliation) findDeleted(ctx context.Context) (checkpoint.Records, error) {
+	owners, present, left := r.state.owners, presentAmong(r.records), checkpoint.Records{}
 	owners.noteArrivals(present, r.now)
 	r.kept.absent = maps.Clone(owners.missing)
-	for id := range owners.versions {
+	for id, set := range owners.versions {
+		if present[id] && !r.kept.held[id] && !r.allows(id.Namespace) {
+			left[id] = set
+		}
 		if present[id] || r.kept.held[id] {
 			continue
 		}
 		var record v1alpha1.DNSRecord
 		err := r.client.Get(ctx, id, &record)
 		if client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("read DNSRecord %s: %w", id, err)
+			return nil, fmt.Errorf("read DNSRecord %s: %w", id, err)
 		}
 		exists := err == nil && record.DeletionTimestamp == nil
 		isMoving := exists && content.ZoneOf(&record) != noZone && !content.Answered(&record) // to a zone that does not answer it yet
@@ -65,11 +69,13 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) error {
 			r.kept.absent[id], r.kept.areElsewhere = true, true
 		case isMoving:
 			r.kept.areElsewhere = true
-		default:
+		case exists && content.ZoneOf(&record) != noZone:
 			delete(owners.versions, id)
+		default:
+			left[id] = set
 		}
 	}
-	return nil
+	return left, nil
 }
 
 // inherit keeps the records of a parent zone's DNSRecords, which this zone would otherwise hide from its first moment.

@@ -24,6 +24,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/limit"
 	"github.com/spokedns/spokedns/zonecontroller/internal/zonelock"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
 )
@@ -41,6 +42,8 @@ type Zone struct {
 	RenamedTo []types.UID `json:"renamedTo,omitempty"`
 	// FormerVersions are digests of the RRsets that the controller has last deleted or replaced.
 	FormerVersions []string `json:"formerVersions,omitempty"`
+	// Block says that the records without a DNSRecord stay until a confirmation.
+	Block limit.Block `json:"block,omitzero"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`

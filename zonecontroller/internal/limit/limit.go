@@ -1,0 +1,139 @@
+// Package limit decides whether a zone may lose RRsets, or whether they are so many that a person must confirm it. It is pure.
+package limit
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+const (
+	// Always is how many RRsets a zone may always lose.
+	Always = 20
+	// Gap is the pause after which a loss no longer counts together with the previous ones.
+	Gap = time.Minute
+	// AwaitRest is how long the last few RRsets of a block stay after the others were requested again.
+	AwaitRest = time.Hour
+)
+
+// Keys is a set of RRsets.
+type Keys = map[backend.Key]bool
+
+// Counts reports whether the limit applies to an RRset. ACME challenges come and go in any number.
+func Counts(key backend.Key) bool {
+	return key.Type != "TXT" || !strings.HasPrefix(key.Name, "_acme-challenge.")
+}
+
+// Exceeds reports whether losing some of a zone's RRsets looks like a mistake.
+func Exceeds(lost, total int) bool { return lost > Always && 2*lost > total }
+
+// Block is the part of a State that must survive a restart. It is zero if nothing is blocked.
+type Block struct {
+	ID   string `json:"id"`   // a confirmation names it, so that it does not apply to later losses
+	Size int    `json:"size"` // the most RRsets that it has held
+}
+
+// State is what the limit remembers about a zone. A new process starts with the Block alone, and holds all that is unrequested then.
+type State struct {
+	Block
+	Held Keys // unrequested RRsets that stay
+
+	changedAt time.Time // when Held last changed
+	series    series
+}
+
+// series are losses that follow each other within Gap.
+type series struct {
+	before    Keys // the zone at the first loss. Later RRsets do not count, so that short-lived ones do not add up.
+	lost      Keys // the part of before that was unrequested at some time
+	last      time.Time
+	isBlocked bool
+}
+
+// Input describes a zone at one moment. It only has RRsets that count, and can be without any if none is unrequested.
+type Input struct {
+	Requested   Keys // published, and staying
+	Unrequested Keys // published, and lost unless they are held
+	Confirmed   string
+	Now         time.Time
+}
+
+// Next returns the state after an input. The caller deletes the unrequested RRsets that are not in Held. No argument is changed.
+func (s State) Next(in Input) State {
+	if s.ID != "" && s.Held == nil {
+		s.Held, s.changedAt = in.Unrequested, in.Now
+	}
+	held, fresh := Keys{}, Keys{}
+	for key := range in.Unrequested {
+		if s.Held[key] {
+			held[key] = true
+		} else {
+			fresh[key] = true
+		}
+	}
+	if len(held) != len(s.Held) {
+		s.changedAt = in.Now
+	}
+	s.Held = held
+
+	if in.Now.Sub(s.series.last) > Gap {
+		s.series = series{}
+	}
+	isConfirmed := s.ID != "" && in.Confirmed == s.ID
+	if due := s.Due(); s.ID != "" && (isConfirmed || len(held) == 0 || !due.IsZero() && !in.Now.Before(due)) {
+		s = State{Held: Keys{}}
+	}
+	if len(fresh) == 0 {
+		return s
+	}
+
+	s.series = s.series.with(fresh, in)
+	if !Exceeds(s.series.countLost(in.Requested), len(s.series.before)) {
+		return s
+	}
+	maps.DeleteFunc(fresh, func(key backend.Key, _ bool) bool { return !s.series.before[key] })
+	if len(fresh) == 0 {
+		return s
+	}
+	if !s.series.isBlocked {
+		s.ID, s.series.isBlocked = strconv.FormatInt(in.Now.UnixMilli(), 36), true
+	}
+	maps.Copy(s.Held, fresh)
+	s.Size, s.changedAt = max(s.Size, len(s.Held)), in.Now
+	return s
+}
+
+// Due returns when the block ends by itself, or zero. It does so if most of its RRsets are requested again, and only a few are left.
+func (s State) Due() time.Time {
+	if len(s.Held) == 0 || len(s.Held) > Always || 2*len(s.Held) >= s.Size {
+		return time.Time{}
+	}
+	return s.changedAt.Add(AwaitRest)
+}
+
+// with returns the series with further losses, or a new one if all earlier losses are undone.
+func (s series) with(fresh Keys, in Input) series {
+	if s.countLost(in.Requested) == 0 {
+		s = series{before: maps.Clone(fresh), lost: Keys{}}
+		maps.Copy(s.before, in.Requested)
+	}
+	s.lost = maps.Clone(s.lost)
+	for key := range fresh {
+		if s.before[key] && !s.lost[key] { // an RRset that comes and goes must not prolong the series for ever
+			s.lost[key], s.last = true, in.Now
+		}
+	}
+	return s
+}
+
+func (s series) countLost(requested Keys) (n int) {
+	for key := range s.lost {
+		if !requested[key] {
+			n++
+		}
+	}
+	return n
+}
