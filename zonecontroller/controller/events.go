@@ -49,7 +49,8 @@ func (e *Events) zone(z *v1alpha1.DNSZone, reason, format string, args ...any) {
 
 // isAboutLastingState reports whether a reason is found in every reconciliation, and not only after a change.
 func isAboutLastingState(reason string) bool {
-	return slices.Contains([]string{EventDiffer, EventNotAccepted, EventLost, EventNewKeys, EventRefused, EventUnconfirmed, EventBlocked}, reason)
+	lasting := []string{EventDiffer, EventNotAccepted, EventLost, EventNewKeys, EventRefused, EventUnconfirmed, EventBlocked}
+	return slices.Contains(lasting, reason)
 }
 
 // record creates an Event about a record that cannot be published.
