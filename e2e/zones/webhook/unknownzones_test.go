@@ -15,9 +15,10 @@ import (
 func TestNothingChangesWhileZonesAreUnknown(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, []string{"fixed.test", "one.test"})
-	// The zone has a record that external-dns owns, for an object that no longer exists.
+	// The zone has a record that external-dns owns, for an object that now requests another name. The record of a missing object
+	// would stay for the time of a restore.
 	f.addUnmanaged("one.test", "a.one.test. 60 A 192.0.2.2",
-		`_owner-a.a.one.test. 60 TXT "heritage=external-dns,external-dns/owner=e2e,external-dns/resource=crd/default/gone"`)
+		`_owner-a.a.one.test. 60 TXT "heritage=external-dns,external-dns/owner=e2e,external-dns/resource=crd/default/a.fixed.test-a"`)
 	f.checkUnchangedDuring([]string{"fixed.test", "one.test"}, func() {
 		// At first, both the permission to read DNSZones and their CRD are missing.
 		f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {}"), expectUnready)
