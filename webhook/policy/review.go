@@ -155,7 +155,8 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 		const reason = "the change of the configuration that allowed it was reverted"
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Ground: retention.Reverted, Reason: reason}
 	}
-	if o.Own && o.Ruling.Result == retention.Excluded { // the exclusion counts even if the object no longer requests the type
+	needsNoAddress := o.Ruling.Ground == retention.NoAddress && rv.whyUnexposed(req) != "" // so its name is merely given up
+	if o.Own && o.Ruling.Result == retention.Excluded && !needsNoAddress { // even if the object no longer requests the type
 		o.Drops = req.drops()
 		return o, true
 	}

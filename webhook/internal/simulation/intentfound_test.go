@@ -138,6 +138,16 @@ func intentHistories() map[string]*intentHistory {
 			where(hasOneService),
 		"a private target excludes a confirmed ClusterIP": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP, confirmAll,
 			editing(privateTarget)).where(hasOneService),
+		"many ClusterIPs are confirmed together with a private target": sixIngresses(
+			intent{Action: toClusterIP.Action, Workloads: []string{"grafana", "careers", "support", "wiki"}}, editing(privateTarget), confirmAll).
+			where(func(h *intentHistory) {
+				for i := range h.Workloads {
+					if h.Workloads[i].Name != "billing" {
+						h.Workloads[i].Kind = "service"
+					}
+				}
+				hasOneService(h)
+			}),
 		"a confirmed ClusterIP is deleted": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP.thenWaiting(long), confirmAll,
 			deleting("wiki")).where(hasOneService),
 		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
