@@ -402,7 +402,8 @@ func checkReadPermissionsInUse(r release, output string) error {
 // "ingresses.networking.k8s.io".
 func readableResources(rules []rbacv1.PolicyRule) (resources []string) {
 	for _, rule := range rules {
-		if slices.Equal(rule.Verbs, []string{"create"}) {
+		isForIdentity := slices.Equal(rule.ResourceNames, []string{"kube-system"}) // it is read once, and not watched
+		if slices.Equal(rule.Verbs, []string{"create"}) || isForIdentity {
 			continue
 		}
 		for _, group := range rule.APIGroups {
