@@ -80,7 +80,7 @@ func (p *Provider) LocalZones() (all []string) {
 // LacksHeldNames returns an error if a new replica lacks names in its local views that the leader may still have: the former rules decide
 // about the names of a mistyped condition, but not about those of a mistyped zone, filter or target. ofLeader are its LocalZones.
 func (p *Provider) LacksHeldNames(ofLeader []string) error {
-	const advice = "so this replica does not replace the leader: correct the value, or delete the leader's pod"
+	const advice = "so this replica does not replace the leader: correct the value, or delete all old pods"
 	own := p.LocalZones()
 	if objects := p.facts.objects(); objects != nil && !slices.Equal(own, ofLeader) {
 		for host := range claim.Hosts(objects) {

@@ -327,5 +327,17 @@ func TestAClusterLeavesTheAnswerButKeepsItsMailRecord(t *testing.T) {
 				}
 			}
 		}
+
+		p.blue.setObjects(withKind("crd", []object{mail}))
+		p.blue.beforeCall = func() { // also between Adjust and Apply
+			if err := p.blue.webhook.UpdateSharedNames(t.Context()); err != nil || p.blue.answers(t, "h0.example.org") != atGreen {
+				t.Errorf("without its Ingress, the answer is %q (error: %v)", p.blue.answers(t, "h0.example.org"), err)
+			}
+		}
+		for range 4 { // external-dns is down
+			time.Sleep(5 * time.Second)
+			_ = p.blue.webhook.UpdateSharedNames(t.Context())
+		}
+		p.expectAfter(2*deleteAfter+time.Minute, atGreen)
 	})
 }

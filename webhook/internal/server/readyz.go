@@ -18,6 +18,7 @@ type readyzHandler struct {
 	ready        func() (notes []string, err error) // returns notes for the response, or why the webhook is not ready
 	drained      func() error                       // returns why external-dns may still have records to delete
 	published    func() error                       // returns why the local views may lack names
+	lacksNames   func() error                       // returns why they must not replace those of the leader; it may be nil
 	hasPeers     bool                               // other replicas run beside this one, and not only during an upgrade
 	readable     func() map[string]bool             // which views can be read, for other replicas; nil without an election
 	replacement  replacementCheck                   // keeps a new replica unready while it would work worse than the leader
@@ -39,10 +40,13 @@ func (z *readyzHandler) observe(protocol http.Handler) http.Handler {
 // extraLeaseDelay returns how much longer than other replicas this replica waits before it takes the Lease. If its external-dns has never
 // synchronized, or it cannot use a view, it might not publish anything as the leader.
 func (z *readyzHandler) extraLeaseDelay() time.Duration {
-	if z.synchronized.Load() && !z.replacement.hasFailed() {
-		return 0
+	switch {
+	case !z.synchronized.Load() || z.replacement.hasFailed():
+		return time.Minute
+	case z.lacksNames != nil && z.lacksNames() != nil:
+		return 15 * time.Second // as the leader, it would be ready. If all other pods were deleted for that, nobody answers meanwhile
 	}
-	return time.Minute
+	return 0
 }
 
 func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -183,6 +183,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 		return nil, err
 	}
 
+	s.readyz.lacksNames = s.LacksNamesOfLeader
 	s.startBackgroundWork(ctx, content)
 	leaveElection := s.joinElection(ctx)
 	s.readyz.ready = func() ([]string, error) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -64,6 +65,7 @@ type stateStore struct {
 
 	isFollowed  atomic.Bool              // followLeader has read the Lease
 	leaderZones atomic.Pointer[[]string] // its savedState.LocalZones; nil before that
+	hasWarned   atomic.Bool              // of LacksNamesOfLeader
 
 	mu       sync.Mutex // held while the Lease is read or written
 	text     string     // the content of the Lease when it was last read or written
@@ -290,6 +292,10 @@ func (s *Server) followLeader(ctx context.Context) error {
 	if text != "" {
 		s.followEdits(ctx, p, state.Edits)
 	}
+	if err := s.LacksNamesOfLeader(); err != nil && !s.state.hasWarned.Swap(true) {
+		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
+		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
+	}
 	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
 		s.targets.Resume(state.Targets)
 	}
@@ -312,7 +318,7 @@ func (s *Server) followEdits(ctx context.Context, p *view.Provider, ofLeader vie
 // LacksNamesOfLeader returns why the local views of a standby replica must not replace those of the leader, or nil.
 func (s *Server) LacksNamesOfLeader() error {
 	zones := s.state.leaderZones.Load()
-	if zones == nil || s.leadership.leaderAddress() == "" {
+	if zones == nil || s.leadership.mayWrite() {
 		return nil
 	}
 	return s.Current().Provider().LacksHeldNames(*zones)

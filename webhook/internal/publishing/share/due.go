@@ -3,6 +3,7 @@ package share
 import (
 	"cmp"
 	"maps"
+	"net"
 	"slices"
 	"time"
 
@@ -85,10 +86,18 @@ func (m *HeartbeatMonitor) standInFor(host string, own ClusterRecords) (_ Policy
 		return Policy{}, false
 	}
 	policy, isUnreported := m.StandIn(host)
-	if isUnreported && m.IsUnwanted(host, own.Records) {
-		policy.Use = Blocked // only a synchronization shows whether the limit allows the deletion
+	if !isUnreported {
+		return Policy{}, false
 	}
-	return policy, isUnreported && policy.decidesExclusion()
+	isBesideAddress := func(r backend.RRset) bool { return r.Name == host && !isAddress(r) }
+	isIP := func(value string) bool { return net.ParseIP(value) != nil } // external-dns may resolve a host name
+	switch {
+	case m.IsUnwanted(host, slices.DeleteFunc(slices.Clone(own.Records), isBesideAddress)) && slices.ContainsFunc(own.Records, isAddress):
+		policy.Use = Blocked // only a synchronization shows whether the limit allows the deletion
+	case slices.ContainsFunc(policy.Addresses, isIP) && policy.isAheadOf(own.Records):
+		policy.Use = Incomplete
+	}
+	return policy, policy.decidesExclusion()
 }
 
 // beginSharing returns the changes of the existing names that this cluster's rules share, and that are not shared yet.

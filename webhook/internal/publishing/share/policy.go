@@ -42,11 +42,14 @@ func (u Use) isDead() bool { return u == Incomplete || u.lacksObject() }
 // decidesExclusion reports whether withExclusion applies. Records that are only kept may have no rule.
 func (p Policy) decidesExclusion() bool { return p.Share || p.Use != Served }
 
-// isAheadOf reports whether the cluster requests only other addresses than these records have.
+// isAheadOf reports whether the cluster requests only other addresses than these records have, or only records such as MX.
 func (p Policy) isAheadOf(records []backend.RRset) bool {
 	isRequested := func(value string) bool { return slices.Contains(p.Addresses, value) }
 	hasRequested := func(r backend.RRset) bool { return slices.ContainsFunc(r.Values, isRequested) }
-	return len(p.Addresses) > 0 && !slices.ContainsFunc(records, hasRequested)
+	address := slices.IndexFunc(records, isAddress)
+	isBesideAddress := func(r backend.RRset) bool { return !isAddress(r) && r.Name == records[address].Name }
+	keepsOnlyOthers := address >= 0 && slices.ContainsFunc(records, isBesideAddress)
+	return (len(p.Addresses) > 0 || keepsOnlyOthers) && !slices.ContainsFunc(records, hasRequested)
 }
 
 // podState returns the state of the pods behind these records.
