@@ -156,7 +156,7 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Ground: retention.Reverted, Reason: reason}
 	}
 	needsNoAddress := o.Ruling.Ground == retention.NoAddress && rv.whyUnexposed(req) != "" // so its name is merely given up
-	if o.Own && o.Ruling.Result == retention.Excluded && !needsNoAddress { // even if the object no longer requests the type
+	if o.Own && o.Ruling.Result == retention.Excluded && !needsNoAddress {                 // even if the object no longer requests the type
 		o.Drops = req.drops()
 		return o, true
 	}

@@ -78,7 +78,8 @@ func (p *Provider) connectWriting() {
 	}
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
-		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, whyCopyMayRun: p.heartbeats.WhyCopyMayRun, log: c.Log, warn: c.Warn, metrics: c.Metrics,
+		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, whyCopyMayRun: p.heartbeats.WhyCopyMayRun,
+		log: c.Log, warn: c.Warn, metrics: c.Metrics,
 	}
 	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}
 	p.gate = &gate{

@@ -87,7 +87,8 @@ func generateSlips(seed uint64) *slipHistory {
 			IsNewCluster: g.chance(15), HasLease: g.chance(30), Delay: pick(g, 0, 75*time.Second, 3*time.Minute), Gap: gap() / 2,
 			Missing: pick(g, 0, 0, 0, 1), Rival: g.chance(40), Restart: g.chance(25),
 		}}
-		h.Steps = append(h.Steps, pick(g, wrong, wrong, wrong, wrong, restored, restored, restored, slip{Mistyped: true}, slip{Copy: g.chance(60)}))
+		copied := slip{Copy: g.chance(60)}
+		h.Steps = append(h.Steps, pick(g, wrong, wrong, wrong, wrong, restored, restored, restored, slip{Mistyped: true}, copied))
 	}
 	return h
 }

@@ -193,7 +193,7 @@ func (l listing) print(w io.Writer) {
 	printTable(w, "These names will be deleted, although ANOTHER CLUSTER with the same owner ID may still use them:", ofOtherCluster)
 	printTable(w, "These names will follow the edited configuration, which can delete or change them:", changed)
 	printTable(w, "These names have no record now, and the edited configuration can PUBLISH them:", published)
-	printTable(w, "These names will be deleted after their delay. If you confirm that, it is at most rails.deleteAfter, and nothing blocks it:", l.Waiting)
+	printTable(w, "These names will be deleted later. If you confirm that, they go after rails.deleteAfter, and nothing blocks it:", l.Waiting)
 }
 
 func printTable(w io.Writer, title string, names []view.Name) {
