@@ -242,6 +242,7 @@ func (s server) acceptsPlatformValues(t *testing.T) {
 		{plainVersion, bareService},
 		{plainVersion, plainService + " 10.0.0.53"},
 		{k3sVersion, "NodePort UDP TCP 10.0.0.11"},
+		{k3sVersion, plainService},
 		{eksVersion, eksService},
 		{eksVersion, plainService},
 		{gkeVersion, gkeService + " 10.0.0.53"},

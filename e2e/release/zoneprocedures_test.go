@@ -316,7 +316,7 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	z.kubectlInNamespace("delete", "pvc/zones-"+primaryPod, "pod/"+primaryPod)
 	z.awaitOutput("NewKeys", "get", "events", "--field-selector=involvedObject.name="+z.zone)
 	z.awaitServers("1/2")
-	z.awaitInDigOutput(key, "+short", z.zone, "DNSKEY")
+	z.expectContains(z.dig("bind-nameserver-1", "+short", z.zone, "DNSKEY"), key)
 
 	z.restoreKeyFiles(keyFiles)
 	z.awaitServers("2/2")
