@@ -30,6 +30,7 @@ centralDNS:
     zones: [openmcp.cluster, fleet.example]
     clusters: [{name: listed}]
     sharedZones: [shared.openmcp.cluster]
+    removedZones: [former.example]
 corednsconfig:
   secretsNamespace: kubeconfigs
   lease: spokedns-corednsconfig
