@@ -143,8 +143,9 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 		}
 		wantByRole := map[string][]string{"dns:edge-webhook:external-dns": want.externalDNS}
 		if want.webhook != nil {
-			wantByRole["dns:edge-webhook"] = append(want.webhook, "create events. *") // on the objects that the webhook reads
+			want.webhook = append(want.webhook, "create events. *") // on the objects that the webhook reads
 		}
+		wantByRole["dns:edge-webhook"] = append(want.webhook, "get namespaces. kube-system") // for heartbeats
 		for _, permissions := range wantByRole {
 			slices.Sort(permissions)
 		}
