@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -36,6 +37,7 @@ type cloudflareAccount struct {
 func newCloudflareAccount(t *testing.T) *cloudflareAccount {
 	t.Helper()
 	a := &cloudflareAccount{T: t, Server: cloudflaretest.New(largeZone), source: stack.NewConnector(t)}
+	a.Plan = math.MaxInt // only the Enterprise plan allows so many
 	a.Delay = 300 * time.Millisecond
 	var records []cloudflaretest.Record
 	for i := range 4000 {

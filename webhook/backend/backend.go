@@ -109,6 +109,7 @@ type Backend interface {
 	//   - If a unit is not atomic, its changes with Guard are decided before the first write, and it stops at its first failure.
 	//   - A failed unit does not stop other units. The result joins (errors.Join) one *Error for each failed RRset, including the other RRsets
 	//     of a failed atomic unit. If the whole zone cannot be changed, the result is one *Error with a zero Key.
+	//   - A full zone only fails units that add records, with ErrFull. They must not take the room of a record that is being replaced.
 	//   - If ctx has ended, Apply starts no further unit. Completed units are durable, and the others are Temporary (see Unfinished).
 	Apply(ctx context.Context, zone string, changes []Change) error
 }

@@ -65,6 +65,9 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
+// ErrFull is the cause inside an error about a change for which the zone has no room.
+var ErrFull = errors.New("the zone is full")
+
 // Unreachable is the cause inside a Temporary error about a server that does not answer.
 type Unreachable struct {
 	Server string // as it is configured

@@ -19,6 +19,19 @@ func Units(changes []Change) [][]Change {
 	return units
 }
 
+// Growth returns how many values the changes add, less those that they delete.
+func Growth(changes ...Change) (n int) {
+	for _, c := range changes {
+		if c.New != nil {
+			n += len(c.New.Values)
+		}
+		if c.Old != nil {
+			n -= len(c.Old.Values)
+		}
+	}
+	return n
+}
+
 // Sequence orders the changes of one unit for a service that applies them one at a time. After an interruption at any point, every record
 // still has its ownership record, and a name is without records as briefly as possible. The sort is stable:
 //  1. Create and update ownership records, which are the TXT records whose name differs from Change.Group.

@@ -22,10 +22,17 @@ const (
 	window   = 5 * time.Minute
 )
 
+// FreePlan is the number of records in a free zone that was created since September 2024, and of the changes in its batches.
+const FreePlan = 200
+
+var errFull = errors.New("record quota exceeded")
+
 // Server is the API. The ID of a zone is its name.
 type Server struct {
 	http.Handler
 	Delay time.Duration // of each response; it must be set before the first call
+	// Plan is the limit of the records in a zone, and of the changes in a batch. It is FreePlan, unless it is set before the first call.
+	Plan  int
 	zones []string
 
 	mu           sync.Mutex
@@ -58,7 +65,7 @@ type changes struct {
 
 // New returns a server with empty zones.
 func New(zones ...string) *Server {
-	s := &Server{zones: zones, byZone: map[string][]Record{}}
+	s := &Server{Plan: FreePlan, zones: zones, byZone: map[string][]Record{}}
 	mux := http.NewServeMux()
 	const records = " /zones/{zone}/dns_records"
 	mux.Handle("GET /zones", s.handler(s.listZones))
@@ -118,12 +125,15 @@ func (s *Server) handler(call func(*http.Request) (any, error)) http.HandlerFunc
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		var result any
-		const validationError, rateLimited = 1004, 971
+		const validationError, rateLimited, quotaExceeded = 1004, 971, 81045
 		status, code, err := http.StatusBadRequest, validationError, errors.New("invalid request headers")
 		if !s.admits(time.Now()) {
 			status, code, err = http.StatusTooManyRequests, rateLimited, errors.New("please wait and consider throttling your request speed")
 		} else if r.Header.Get("Authorization") == "Bearer "+Token {
 			result, err = call(r)
+		}
+		if errors.Is(err, errFull) {
+			code = quotaExceeded
 		}
 
 		w.Header().Set("Content-Type", "application/json")
@@ -166,6 +176,9 @@ func (s *Server) changeBatch(r *http.Request) (any, error) {
 	var batch changes
 	if err := json.NewDecoder(r.Body).Decode(&batch); err != nil {
 		return nil, err
+	}
+	if len(batch.Deletes)+len(batch.Puts)+len(batch.Posts) > s.Plan {
+		return nil, errors.New("the batch has too many changes")
 	}
 	return &batch, s.apply(r.PathValue("zone"), batch)
 }
@@ -211,6 +224,9 @@ func (s *Server) apply(zone string, batch changes) error {
 			return errors.New("a record with that host already exists")
 		}
 		records = append(records, r)
+	}
+	if len(batch.Posts) > 0 && len(records) > s.Plan {
+		return errFull
 	}
 	s.byZone[zone] = records
 	return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
@@ -125,6 +126,8 @@ func (w writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 		r.Reason = batchwrite.Closed
 	case r.Kind == backend.Conflict, errors.Is(err, errUnguarded):
 		r.Reason = batchwrite.Stale // the record set must be read again
+	case r.Kind == backend.Rejected && strings.Contains(err.Error(), zoneIsFull):
+		r.Reason = batchwrite.Full
 	case r.Kind == backend.Rejected:
 		r.Reason = batchwrite.Unfit // Azure cannot store the record set
 	case r.Kind == backend.Denied:

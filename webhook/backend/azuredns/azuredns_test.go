@@ -95,6 +95,18 @@ func TestConformanceOfPrivateZones(t *testing.T) {
 func harness(kind azurednstest.Kind, configure func(*azuredns.Config), o azurednstest.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
+		Small: func(t *testing.T) backendtest.Subject {
+			return harness(kind, configure, azurednstest.Options{MaxRecordSets: 41}).Fresh(t)
+		},
+		Many: func(t *testing.T, zones []string) backend.Backend {
+			a := startWithoutQuota(t, o)
+			for _, name := range zones {
+				a.AddZone(sub, group, name, kind)
+			}
+			c := a.config()
+			configure(&c)
+			return a.open(t, c)
+		},
 		Fresh: func(t *testing.T) backendtest.Subject {
 			// The suite makes thousands of requests in seconds, so the fake has no quota.
 			a := startWithoutQuota(t, o)

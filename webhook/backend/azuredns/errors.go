@@ -47,6 +47,9 @@ func kindOfAnswer(e *azcore.ResponseError) backend.Kind {
 	return backend.Rejected
 }
 
+// zoneIsFull is a part of the message about a zone with as many record sets as allowed.
+const zoneIsFull = "maximum number of record"
+
 // kindOfConflict returns the kind of an error with status 409. Most have the code "Conflict", so only the message contains the reason.
 // Another record, a full zone and a lock are permanent. All other messages mean that the service is busy with an earlier operation on the
 // same record set ("Another operation is pending for requested object"), in different words.
@@ -56,7 +59,7 @@ func kindOfConflict(code, message string) backend.Kind {
 		return backend.Denied
 	case strings.Contains(message, "already exists"):
 		return backend.Conflict
-	case strings.Contains(message, "maximum number of record"):
+	case strings.Contains(message, zoneIsFull):
 		return backend.Rejected
 	}
 	return backend.Temporary

@@ -29,6 +29,15 @@ type Harness struct {
 	// Names is the number of names in the largest test zone. The default is 2,000, or 200 with `go test -short`.
 	Names int
 
+	// Small is like Fresh, but its zone is full with 20 to 60 records. It is nil if the service does not limit the size of a zone.
+	Small func(t *testing.T) Subject
+
+	// Many returns a backend with these empty zones. If it is nil, the suite only uses the zones of Fresh.
+	Many func(t *testing.T, zones []string) backend.Backend
+
+	// Zones is the number of zones for Many. The default is 200, or 20 with `go test -short`.
+	Zones int
+
 	// Policies are samples of the attributes that the service stores, for backends whose Limits.Attrs is not empty.
 	Policies []Policy
 }
@@ -75,5 +84,5 @@ type scenario struct {
 
 func scenarios() []scenario {
 	return slices.Concat(writerScenarios(), failureScenarios(), unitScenarios(), ttlScenarios(), zoneScenarios(), sharingScenarios(),
-		scaleScenarios())
+		scaleScenarios(), limitScenarios())
 }

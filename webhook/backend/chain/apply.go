@@ -17,7 +17,7 @@ const opApply = "chain: apply"
 // Apply implements backend.Backend. It sends no further changes after ctx has ended. A running request continues in the background,
 // together with the check of its result and the repair of what it has left incomplete.
 func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	send := func(due []backend.Change) error { return b.apply(ctx, zone, due, unitsNotIn(due, changes)) }
+	send := func(due []backend.Change) error { return b.applyInStages(ctx, zone, due, changes) }
 	return b.zoneState(zone).failed.Apply(ctx, changes, b.existingIn(zone), send)
 }
 
@@ -27,7 +27,7 @@ func longestDelayAfter(err error) time.Duration {
 	switch {
 	case errors.Is(err, errLater), errors.Is(err, errSearchEnded): // the search continues with the unit
 		return 0
-	case concernsRecord(err):
+	case concernsRecord(err), errors.Is(err, backend.ErrFull):
 		return backoff.MaxDelay
 	}
 	return backoff.LongestDelayAfter(err)
@@ -64,24 +64,75 @@ func (b *Backend) existingIn(zone string) backoff.Existing {
 	}
 }
 
-// apply makes the changes that are due. delayed has the names of the other units of the call.
-func (b *Backend) apply(ctx context.Context, zone string, changes []backend.Change, delayed map[string]bool) error {
+// applyInStages makes the changes that are due, which are some of all. After a stage that leaves the other webhook in an unknown state,
+// the later ones are not begun.
+func (b *Backend) applyInStages(ctx context.Context, zone string, due, all []backend.Change) error {
 	if ctx.Err() != nil {
-		return backend.Unfinished(ctx, opApply, zone, changes, 0)
+		return backend.Unfinished(ctx, opApply, zone, due, 0)
 	}
 	filter, err := b.filterFor(ctx, opApply, zone)
-	if err != nil || len(changes) == 0 {
+	if err != nil {
 		return err
 	}
+	began := time.Now()
+	var errs []error
+	var blocked error
+	for s, changes := range byStage(due) {
+		if len(changes) == 0 {
+			continue
+		}
+		err := blocked
+		if err == nil {
+			a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts)
+			a.stage, a.began, a.delayed = stage(s), began, unitsNotIn(changes, all)
+			err = a.apply(ctx)
+			blocked = a.whyBlocked(err)
+		}
+		if len(changes) == len(due) {
+			return err
+		}
+		errs = append(errs, aboutChanges(changes, err, zone)...)
+	}
+	return errors.Join(errs...)
+}
+
+// aboutChanges returns the errors in err. One about the whole zone becomes one about these changes, because others may have been made.
+func aboutChanges(changes []backend.Change, err error, zone string) (errs []error) {
+	for _, e := range backend.Errors(err) {
+		if e.Key == (backend.Key{}) {
+			narrowed := backend.Unreached(opApply, zone, changes, e.Err)
+			narrowed.Kind = e.Kind
+			e = narrowed
+		}
+		errs = append(errs, e)
+	}
+	return errs
+}
+
+// whyBlocked returns why no later stage may follow a call with this result, or nil.
+func (a *applyCall) whyBlocked(result error) error {
+	p := a.progress.Load()
+	switch {
+	case result == nil, p.isSettled:
+		return nil
+	case p.hasLostRecords:
+		return errors.New("not tried, because the new records could take the room of others that are being restored")
+	}
+	all := backend.Errors(result)
+	last := all[len(all)-1]
+	return &backend.Error{Kind: last.Kind, Op: opApply, Zone: a.zone, Err: last.Err}
+}
+
+// apply makes the changes of the call.
+func (a *applyCall) apply(ctx context.Context) (err error) {
+	b, zone := a.backend, a.zone
 	if b.peer.applying.Acquire(ctx, 1) != nil {
 		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone,
 			Err: fmt.Errorf("wait for another change, which may still be running: %w", context.Cause(ctx))}
 	}
 
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
-	a.delayed = delayed
+	ctx, a.stop = context.WithCancelCause(ctx)
+	defer a.stop(nil)
 	done, started := a.startInBackground(ctx)
 	if !started {
 		b.peer.applying.Release(1)
@@ -95,13 +146,15 @@ func (b *Backend) apply(ctx context.Context, zone string, changes []backend.Chan
 	return errors.Join(err, a.result(ctx))
 }
 
-// applyCall is the state of one call of Apply. Its goroutine holds peer.applying.
+// applyCall is the state of one stage of an Apply. Its goroutine holds peer.applying.
 type applyCall struct {
 	backend  *Backend
 	zone     string
 	filter   *filter
 	all      []backend.Change
-	delayed  map[string]bool // units of the caller that are not due
+	stage    stage
+	began    time.Time       // when the caller has called Apply
+	delayed  map[string]bool // units of the caller that are not due, or are in another stage
 	attempts *attempts       // what earlier calls have found out about failing units
 	// stop ends the caller's context: the caller returns, and no further changes are sent.
 	stop context.CancelCauseFunc
@@ -120,10 +173,13 @@ type progress struct {
 	untried    []backend.Change
 	stopReason error // why the untried changes were not sent, unless the caller's context has ended
 	noResults  bool  // the other webhook has neither accepted nor rejected a change
+
+	isSettled      bool // the call has ended, the other webhook has answered its last request, and no record must be restored
+	hasLostRecords bool
 }
 
-func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, earlier *attempts, stop context.CancelCauseFunc) *applyCall {
-	a := &applyCall{backend: b, zone: zone, filter: f, all: all, attempts: earlier, stop: stop, pending: map[string]*unit{}}
+func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, earlier *attempts) *applyCall {
+	a := &applyCall{backend: b, zone: zone, filter: f, all: all, attempts: earlier, pending: map[string]*unit{}}
 	for _, changes := range backend.Units(all) {
 		u := &unit{name: changes[0].Group(), changes: changes}
 		a.pending[u.name] = u
@@ -153,10 +209,9 @@ func (a *applyCall) startInBackground(ctx context.Context) (done <-chan error, s
 // nil if the listing fails.
 func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 	a.cancelRepairs() // those of earlier calls, for names that are now deleted
-	began := time.Now()
-	since := began
+	since := a.began
 	if !slices.ContainsFunc(a.all, isMoreThanRenewal) {
-		since = began.Add(-a.backend.lifetime())
+		since = a.began.Add(-a.backend.lifetime())
 	}
 	listing, err := a.backend.recentListing(ctx, since)
 	if err != nil {
@@ -166,7 +221,12 @@ func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 	a.run(ctx, background, listing.in(a.zone))
 
 	r := a.registerRepair()
-	r.try(background, began)
+	r.try(background, a.began)
+
+	last := *a.progress.Load()
+	last.hasLostRecords = r.restoresRecords()
+	last.isSettled = !last.hasLostRecords && ctx.Err() == nil && a.delivery.hasAnswer()
+	a.progress.Store(&last)
 	return r
 }
 
@@ -182,7 +242,7 @@ func isMoreThanRenewal(c backend.Change) bool {
 // take several calls of Apply, each of which continues the search of the last one.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
-	lastSearch := a.attempts.search
+	lastSearch := a.attempts.searches[a.stage]
 	postponed := a.failPostponed(time.Now()) // units that have failed recently, and are not sent again yet
 	a.delivery = delivery{
 		send:      func(units []string) error { return a.send(ctx, background, units) },
@@ -197,7 +257,8 @@ func (a *applyCall) run(ctx, background context.Context, existing existingRecord
 			nextSearch.suspects = append(nextSearch.suspects, name)
 		}
 	}
-	a.attempts.search = nextSearch
+	a.attempts.searches[a.stage] = nextSearch
+	a.noteFullZone()
 	a.storeProgress()
 }
 
@@ -230,10 +291,11 @@ func (a *applyCall) remaining(units []string) []string {
 
 // fit returns how many of the pending units fit into the next request.
 func (a *applyCall) fit(units []string) int {
-	changes := 0
+	changes, growth, room := 0, 0, a.room()
 	for i, name := range units {
 		changes += len(a.pending[name].writes)
-		if i > 0 && changes > a.backend.pace.changes { // the first unit is sent even if it is too large
+		growth += a.pending[name].growth()
+		if i > 0 && (changes > a.backend.pace.changes || growth > room) { // the first unit is sent even if it is too large
 			return i
 		}
 	}
@@ -275,7 +337,7 @@ func (a *applyCall) untriedErrors(ctx context.Context, p *progress) []error {
 		return []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, finished)}
 	case p.stopReason == nil: // the goroutine has panicked, which Apply reports
 		return nil
-	case p.noResults: // all changes are affected, so one error covers the zone
+	case p.noResults && !errors.Is(p.stopReason, backend.ErrFull): // all changes are affected, so one error covers the zone
 		return []error{&backend.Error{Kind: kindOf(p.stopReason), Op: opApply, Zone: a.zone, Err: p.stopReason}}
 	}
 	return a.errorsOf(p.untried, p.stopReason)

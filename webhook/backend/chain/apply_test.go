@@ -228,7 +228,7 @@ func TestRequestsHaveTheFormatOfExternalDNS(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	want := []chaintest.Changes{{
+	want := []chaintest.Changes{{Delete: []chaintest.Endpoint{gone}}, {
 		Create: []chaintest.Endpoint{{
 			DNSName:    "a-up.zone.example",
 			RecordType: "TXT",
@@ -238,7 +238,6 @@ func TestRequestsHaveTheFormatOfExternalDNS(t *testing.T) {
 		UpdateOld: []chaintest.Endpoint{existing},
 		UpdateNew: []chaintest.Endpoint{{DNSName: "up.zone.example", RecordType: "A", Targets: []string{"192.0.2.2"},
 			ProviderSpecific: []chaintest.Property{{Name: "alias", Value: "false"}, {Name: "webhook/b", Value: "2"}}}},
-		Delete: []chaintest.Endpoint{gone},
 	}}
 	if diff := cmp.Diff(want, p.Applied()); diff != "" {
 		t.Errorf("-want +asked:\n%s", diff)

@@ -19,8 +19,9 @@ const (
 
 // attempts contains what the next Apply must know about failed units (changes that are made together). It is protected by peer.applying.
 type attempts struct {
-	search   search
+	searches [stages]search
 	failures map[string]failure // by unit
+	fullAt   int                // the number of records with which the zone last seemed full; 0: it never has
 }
 
 // failure is the last error of a unit. The unit is not retried before until, unless other records are requested for it.
@@ -72,11 +73,15 @@ func (a *applyCall) earlierFailures(u *unit, failedUnits int) int {
 
 // delayOfUnlisted returns the delay of a unit that was accepted, but is missing in the listing.
 func (a *applyCall) delayOfUnlisted(u *unit, took time.Duration, times int) time.Duration {
-	hasListedType := func(w write) bool { return a.backend.listsType(w.Key().Type) }
-	if !slices.ContainsFunc(u.writes, hasListedType) {
+	if !a.hasListedType(u) {
 		return unlistedDelay
 	}
 	return failureBackoff(took, times)
+}
+
+// hasListedType reports whether a listing would show one of the missing writes of a unit, which can be nil.
+func (a *applyCall) hasListedType(u *unit) bool {
+	return u != nil && slices.ContainsFunc(u.writes, func(w write) bool { return a.backend.listsType(w.Key().Type) })
 }
 
 // failureBackoff returns the delay after a number of consecutive failures. It doubles with each failure after the first.

@@ -24,6 +24,7 @@ func TestConformance(t *testing.T) {
 		"one endpoint per value": func(p *chaintest.Peer) { p.EachValue, p.UnstableOrder = true, true },
 		"creates first":          func(p *chaintest.Peer) { p.CreatesFirst = true },
 		"deletes first":          func(p *chaintest.Peer) { p.DeletesFirst = true },
+		"like Cloudflare":        func(p *chaintest.Peer) { p.ReplacesLast, p.ContinuesOnError = true, true },
 	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -35,6 +36,14 @@ func TestConformance(t *testing.T) {
 func harness(style func(*chaintest.Peer)) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
+		Small: func(t *testing.T) backendtest.Subject {
+			return harness(func(p *chaintest.Peer) { style(p); p.MaxRecords = 41 }).Fresh(t)
+		},
+		Many: func(t *testing.T, _ []string) backend.Backend {
+			p := chaintest.New() // it serves every zone
+			style(p)
+			return open(t, chain.Config{URL: serve(t, p)})
+		},
 		Fresh: func(t *testing.T) backendtest.Subject {
 			p := chaintest.New()
 			p.Filter = `{"include":["zone.example","other.example"]}`

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
 )
 
 // delivery sends units (named groups of changes or records that belong together) to a service that accepts or rejects a request as a whole.
@@ -219,6 +221,12 @@ func (d *delivery) rejectsAll() bool {
 	// Adjust, which does not set remaining, has to finish the search in one call.
 	canContinueLater := d.remaining != nil
 	return canContinueLater && d.rejectedInARow > sampleSize
+}
+
+// hasAnswer reports whether the service has accepted or rejected the last request.
+func (d *delivery) hasAnswer() bool {
+	verdicts := []error{nil, errLater, errRejectsAll, errSearchEnded, backend.ErrFull}
+	return slices.ContainsFunc(verdicts, func(verdict error) bool { return errors.Is(d.stopReason, verdict) })
 }
 
 func (d *delivery) stillOpen(units []string) []string {

@@ -29,6 +29,8 @@ type unitRepair struct {
 	name    string
 	changes []backend.Change
 	others  map[backend.Key]*backend.RRset // the other records when the repair was determined; nil for one that did not exist
+	// withdrawal deletes the new records of the unit. It is made if the other webhook rejects the changes.
+	withdrawal []backend.Change
 }
 
 // registerRepair determines the repair of the pending units, and notes it in the state of the zone, where later calls can cancel it.
@@ -37,6 +39,9 @@ func (a *applyCall) registerRepair() *repair {
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		changes := u.repairs(a.existing)
+		if len(changes) == 0 && u.wasRefused && a.hasListedType(u) {
+			changes = u.unusedOwnership(a.existing)
+		}
 		if len(changes) == 0 {
 			continue
 		}
@@ -47,7 +52,7 @@ func (a *applyCall) registerRepair() *repair {
 		for _, c := range changes {
 			delete(others, c.Key())
 		}
-		r.units = append(r.units, unitRepair{name, changes, others})
+		r.units = append(r.units, unitRepair{name, changes, others, u.withdrawal(a.existing, changes)})
 		a.backend.zoneState(a.zone).repairing[name] = r
 	}
 	return r
@@ -81,6 +86,34 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 		return changes
 	}
 	return u.restorations(existing)
+}
+
+// deletionsOfCreated returns the deletion of each selected RRset that the unit has created, and that exists.
+func (u *unit) deletionsOfCreated(existing existingRecords, selected func(backend.Change) bool) (deletions []backend.Change) {
+	for _, c := range u.changes {
+		before, wasSent := u.replaced[c.Key()]
+		if current := existing.find(c.Key()); wasSent && before == nil && current != nil && selected(c) {
+			deletions = append(deletions, backend.Change{Old: current, Unit: c.Unit})
+		}
+	}
+	return deletions
+}
+
+// withdrawal returns the deletions that undo a unit which only creates RRsets, if its repairs would add an ownership record.
+func (u *unit) withdrawal(existing existingRecords, repairs []backend.Change) []backend.Change {
+	addsOwnership := func(c backend.Change) bool { return c.Old == nil && isOwnership(c) }
+	if !slices.ContainsFunc(repairs, addsOwnership) || slices.ContainsFunc(u.changes, func(c backend.Change) bool { return c.New == nil }) {
+		return nil
+	}
+	return u.deletionsOfCreated(existing, func(backend.Change) bool { return true })
+}
+
+// unusedOwnership returns the deletions of the unit's new ownership records, if it has created none of their records.
+func (u *unit) unusedOwnership(existing existingRecords) []backend.Change {
+	if u.resultIn(existing).created {
+		return nil
+	}
+	return u.deletionsOfCreated(existing, isOwnership)
 }
 
 // partialResult describes how far the changes of a unit were made.
@@ -189,12 +222,35 @@ func (r *repair) try(background context.Context, since time.Time) {
 		changes = append(changes, u.changes...)
 	}
 
+	a := r.send(background, changes, existing, &r.attempts)
+	r.keepRetryable()
+
+	// A record without an ownership record would never follow its address. If there is no room for both, the name must wait.
+	var withdrawals []backend.Change
+	for _, u := range r.units {
+		withdrawals = append(withdrawals, u.withdrawal...)
+	}
+	if len(withdrawals) > 0 && a.delivery.hasAnswer() {
+		r.call.attempts.fullAt = a.existing.size()
+		left := r.send(background, withdrawals, a.existing, &attempts{}).pending
+		r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return len(u.withdrawal) > 0 && left[u.name] == nil })
+	}
+}
+
+// send makes changes, and stores their result in r.err.
+func (r *repair) send(background context.Context, changes []backend.Change, existing existingRecords, earlier *attempts) *applyCall {
+	a := r.call.backend.newApplyCall(r.call.zone, r.call.filter, changes, earlier)
 	ctx, stop := context.WithCancelCause(background)
 	defer stop(nil)
-	a := b.newApplyCall(zone, r.call.filter, changes, &r.attempts, stop)
+	a.stop = stop
 	a.run(ctx, background, existing)
 	r.err = a.result(ctx)
-	r.keepRetryable()
+	return a
+}
+
+// restoresRecords reports whether a record that existed before the call is still missing.
+func (r *repair) restoresRecords() bool {
+	return slices.ContainsFunc(r.units, func(u unitRepair) bool { return r.call.pending[u.name].hasLostRecords(r.call.existing) })
 }
 
 // keepRetryable keeps only the units whose last attempt had a temporary error. The others are repaired, or cannot be.

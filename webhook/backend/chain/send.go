@@ -39,12 +39,20 @@ func (a *applyCall) send(ctx, background context.Context, names []string) (err e
 	began := time.Now()
 	defer func() { a.noteFailures(names, err, time.Since(began)) }()
 
+	if u := a.pending[names[0]]; len(names) == 1 && u.growth() > a.room() {
+		return a.probeRoom(ctx, background, u)
+	}
+	return a.write(ctx, background, names)
+}
+
+// write makes the writes of the named units.
+func (a *applyCall) write(ctx, background context.Context, names []string) error {
 	// A change between a CNAME and other records is split into two requests if it was rejected earlier, or is rejected now.
-	rejectedEarlier := a.attempts.search.suspects
+	rejectedEarlier := a.attempts.searches[a.stage].suspects
 	if a.mayDeleteFirst(names) && slices.Contains(rejectedEarlier, names[0]) {
 		return a.deleteFirst(ctx, background, a.pending[names[0]])
 	}
-	err = a.writeAndRetryUnlisted(ctx, background, names)
+	err := a.writeAndRetryUnlisted(ctx, background, names)
 	if left := a.remaining(names); a.mayDeleteFirst(left) && concernsRecord(err) && ctx.Err() == nil {
 		return a.deleteFirst(ctx, background, a.pending[left[0]])
 	}
@@ -138,6 +146,9 @@ func (a *applyCall) writeAndCheck(ctx, background context.Context, names []strin
 		r.took = time.Since(r.began) // without a response, only the listings have shown when the request ended
 	}
 
+	for _, name := range a.remaining(names) {
+		a.pending[name].wasRefused = concernsRecord(r.err)
+	}
 	made := len(r.missingWrites()) == 0
 	a.backend.pace = a.backend.pace.after(len(r.writes), r.took, made)
 	switch {

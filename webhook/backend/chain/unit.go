@@ -23,6 +23,8 @@ type unit struct {
 	// replaced contains the RRsets that existed before the first request. Some providers delete before they create, and may stop in
 	// between. It has an entry for each change that was sent, which is nil for a creation.
 	replaced map[backend.Key]*backend.RRset
+	// wasRefused means that its last request was rejected, or that the zone has no room for it. So no record will appear later.
+	wasRefused bool
 }
 
 // isOwnership reports whether a change is about an ownership record: a TXT record whose name differs from that of its unit, which Group

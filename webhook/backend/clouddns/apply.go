@@ -2,7 +2,6 @@ package clouddns
 
 import (
 	"context"
-	"sync"
 
 	"google.golang.org/api/dns/v1"
 
@@ -39,10 +38,6 @@ func (s *service) Batches(
 type writer struct {
 	*hosted.Zone[managedZone, *recordSet]
 	service *service
-
-	mu            sync.Mutex
-	fullErr       error // why record sets cannot be added, nil if they can
-	refusedGrowth int   // the smallest number of record sets that could not be added
 }
 
 // Encode implements batchwrite.Service.
@@ -71,52 +66,9 @@ func (w *writer) Cost(e edit) (c batchwrite.Cost) {
 	return c
 }
 
-// Send implements batchwrite.Service. Requests that a full zone would reject are not sent.
+// Send implements batchwrite.Service.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
-	added := growth(edits)
-	if err := w.checkRoom(added); err != nil {
-		return err
-	}
-	err := w.service.client.change(ctx, w.ID, request(edits))
-	w.noteRoom(added, err)
-	return err
-}
-
-// checkRoom returns the error of an earlier request, if that has shown that the zone has no room for so many more record sets.
-func (w *writer) checkRoom(added int) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if added < w.refusedGrowth {
-		return nil
-	}
-	return w.fullErr
-}
-
-// noteRoom learns from the result of a request whether the zone is full.
-func (w *writer) noteRoom(added int, err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	switch {
-	case err == nil && added < 0:
-		w.fullErr = nil // the zone has shrunk, so there is room again
-	case classify(err) == full && added > 0:
-		if isSmallestRefusal := w.fullErr == nil || added < w.refusedGrowth; isSmallestRefusal {
-			w.fullErr, w.refusedGrowth = err, added
-		}
-	}
-}
-
-// growth returns how many record sets the edits add, less those that they delete.
-func growth(edits []edit) (n int) {
-	for _, e := range edits {
-		if e.After != nil {
-			n++
-		}
-		if e.Before != nil {
-			n--
-		}
-	}
-	return n
+	return w.service.client.change(ctx, w.ID, request(edits))
 }
 
 // Refusal implements batchwrite.Service. It returns why a request has failed, and in Named the record sets that are to blame.
@@ -136,24 +88,17 @@ func (w *writer) Refusal(err error, edits []edit) batchwrite.Refusal {
 		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary
 	case refused: // a record cannot be stored, or the request is too large
 		r.Reason = batchwrite.Unfit
-	case full: // only new record sets are to blame
-		r.Reason, r.Named = batchwrite.Unfit, createdKeys(edits)
+	case full:
+		r.Reason = batchwrite.Full
 	case faulty: // Cloud DNS has failed, and may or may not have made the change
 		r.Reason = batchwrite.Failed
-	default: // every request to the zone would fail now, for example for lack of permissions
+	default: // every request to the zone would fail now, for example with an invalid token
 		r.Reason, r.Err = batchwrite.Closed, w.service.handleZoneError(err)
-	}
-	return r
-}
-
-// createdKeys returns the record sets that do not exist before the edits.
-func createdKeys(edits []edit) (keys []backend.Key) {
-	for _, e := range edits {
-		if e.Before == nil {
-			keys = append(keys, e.Key())
+		if isDeniedByIAM(err) { // its conditions can grant single record sets
+			r.Reason = batchwrite.Forbidden
 		}
 	}
-	return keys
+	return r
 }
 
 // request returns the change that makes the edits.

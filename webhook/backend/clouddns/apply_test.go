@@ -69,6 +69,7 @@ func deletes(changes []backend.Change) []backend.Change {
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
+	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 0 }) // so many names need a higher quota
 	b := openBackend(t, c)
 	all := createHosts(sampletest.Size(10_000), "192.0.2.1")
 	mustList(t, b)
@@ -358,6 +359,7 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	b := openBackend(t, c)
 	mustList(t, b)
 	all := createHosts(5000, "192.0.2.1")
+	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone += 2 }) // for the SOA and NS
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", After: 4, Times: 1000, Delay: time.Minute})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
@@ -397,15 +399,65 @@ func TestFailureOfOneRequest(t *testing.T) {
 	}
 }
 
-// One error is returned for all changes, and few of them are tried.
+// The search for permitted names soon ends.
 func TestMissingPermissions(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
 	b := openBackend(t, c)
 	mustList(t, b)
-	s.Fail(clouddnstest.Fault{Operation: "changes.create", Times: 1000, Status: 403, Reason: "forbidden", Message: "Forbidden"})
-	requireZoneError(t, b.Apply(t.Context(), zone, createHosts(5000, "192.0.2.1")), backend.Denied, "Forbidden", "10000 were not tried")
+	s.Grant(func(string) bool { return false })
+	errs := backend.Errors(b.Apply(t.Context(), zone, createHosts(4000, "192.0.2.1")))
+	if len(errs) != 8000 || slices.ContainsFunc(errs, func(e *backend.Error) bool { return e.Kind != backend.Denied }) {
+		t.Errorf("got %d errors, such as %v; want a denial for each RRset", len(errs), errs[0])
+	}
+	if n := s.Calls()["changes.create"]; n > 100 {
+		t.Errorf("too many requests: %d", n)
+	}
+}
+
+// One error is returned for all changes, and few of them are tried.
+func TestInactiveBilling(t *testing.T) {
+	t.Parallel()
+	s, c := startFake(t)
+	b := openBackend(t, c)
+	mustList(t, b)
+	s.Fail(clouddnstest.Fault{Operation: "changes.create", Times: 1000, Status: 403, Reason: "inactiveBillingState", Message: "Inactive"})
+	requireZoneError(t, b.Apply(t.Context(), zone, createHosts(5000, "192.0.2.1")), backend.Denied, "Inactive", "10000 were not tried")
 	if n := s.Calls()["changes.create"]; n > 4 { // the number of concurrent requests
 		t.Errorf("too many requests: %d", n)
+	}
+}
+
+// IAM conditions grant some record sets. All of them are written by the first call, wherever they are among the denied ones.
+func TestPermissionsForSomeNames(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ denied, granted map[string]int }{ // the number of names for each pattern
+		"few are denied":                 {map[string]int{"admin%d": 1, "mail%d": 1, "www%d": 1}, map[string]int{"app%d.apps": 40}},
+		"a subdomain among many names":   {map[string]int{"a%d": 300, "z%d": 300}, map[string]int{"m%d.apps": 40}},
+		"a subdomain among subdomains":   {map[string]int{"n%d.a": 100, "n%d.z": 100}, map[string]int{"n%d.m": 100}},
+		"names with a prefix":            {map[string]int{"a%d": 5, "z%d": 40}, map[string]int{"dev%d": 40}},
+		"every second name is forbidden": {map[string]int{"n%d-a": 30}, map[string]int{"n%d-b": 30}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			records := func(patterns map[string]int) (sets []backend.RRset) {
+				for pattern, n := range patterns {
+					for i := range n {
+						sets = append(sets, set(fmt.Sprintf(pattern, i), "A", "192.0.2.1"))
+					}
+				}
+				return sets
+			}
+			granted, denied := records(c.granted), records(c.denied)
+			s, config := startFake(t)
+			s.Grant(func(name string) bool {
+				return slices.ContainsFunc(granted, func(r backend.RRset) bool { return r.Name+"." == name })
+			})
+			b := openBackend(t, config)
+			err := b.Apply(t.Context(), zone, create(slices.Concat(denied, granted)...))
+			if got := len(mustList(t, b)); got != len(granted) || len(backend.Errors(err)) != len(denied) {
+				t.Errorf("%d names exist and %d have failed, want %d and %d", got, len(backend.Errors(err)), len(granted), len(denied))
+			}
+		})
 	}
 }

@@ -72,6 +72,16 @@ func TestConformanceWithTinyPages(t *testing.T) {
 func harness(limit func(*clouddnstest.Limits)) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
+		Small: func(t *testing.T) backendtest.Subject {
+			return harness(func(l *clouddnstest.Limits) { limit(l); l.SetsPerZone = 41 }).Fresh(t)
+		},
+		Many: func(t *testing.T, zones []string) backend.Backend {
+			s, c := startFake(t)
+			for _, name := range zones {
+				s.AddZone(clouddnstest.Zone{Project: project, Name: strings.ReplaceAll(name, ".", "-"), DNSName: name})
+			}
+			return openBackend(t, c)
+		},
 		Fresh: func(t *testing.T) backendtest.Subject {
 			s, c := startFake(t)
 			s.AddZone(clouddnstest.Zone{Project: project, Name: "other", DNSName: "other.example", Visibility: "private"})

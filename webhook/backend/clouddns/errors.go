@@ -88,6 +88,12 @@ func classifyForbidden(e *googleapi.Error) failureReason {
 	return refused
 }
 
+// isDeniedByIAM reports whether a permission is missing, as opposed to a valid token, the API or a billing account.
+func isDeniedByIAM(err error) bool {
+	answer, ok := errors.AsType[*googleapi.Error](err)
+	return ok && answer.Code == http.StatusForbidden && (len(answer.Errors) == 0 || hasReason(answer, "forbidden"))
+}
+
 func hasReason(e *googleapi.Error, reasons ...string) bool {
 	return slices.ContainsFunc(e.Errors, func(item googleapi.ErrorItem) bool { return slices.Contains(reasons, item.Reason) })
 }

@@ -293,7 +293,9 @@ func TestEveryRequestIsObserved(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", Status: http.StatusForbidden, Reason: "forbidden"})
-	requireZoneError(t, b.Apply(t.Context(), zone, create(set("more", "A", "192.0.2.1"))), backend.Denied)
+	if err := b.Apply(t.Context(), zone, create(set("more", "A", "192.0.2.1"))); backend.KindOf(err) != backend.Denied {
+		t.Errorf("got %v, want a denial", err)
+	}
 	want := []string{
 		"managedZones.list throttled", "managedZones.list ok", "resourceRecordSets.list failed", "resourceRecordSets.list ok",
 		"changes.create ok", "changes.create denied",

@@ -279,5 +279,5 @@ func (w *writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 	case r.Kind == backend.Rejected:
 		r.Reason = batchwrite.Unfit // LiveDNS cannot store the record
 	}
-	return r
+	return r.OrFull()
 }

@@ -134,7 +134,7 @@ func TestLimits(t *testing.T) {
 	}{
 		{"0/25." + zone, "PTR", "x.example.net", "slash"},
 		{"www." + zone, "CAA", `0 issue "x"`, "kept unchanged"},
-		{"www." + zone, "HTTPS", "1 .", "does not support"},
+		{"www." + zone, "HTTPS", "1 .", "this webhook does not support it"},
 		{zone, "CNAME", "x.example.net", "RFC 1034"},
 		{zone, "NS", "ns1.example.net", "managed by the DNS service"},
 	} {

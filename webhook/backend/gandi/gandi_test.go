@@ -36,6 +36,14 @@ func TestConformanceBelowADomain(t *testing.T) {
 func harness(zone, other string, o ganditest.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
+		Small: func(t *testing.T) backendtest.Subject {
+			small := o
+			small.MaxRecords = 41
+			return harness(zone, other, small).Fresh(t)
+		},
+		Many: func(t *testing.T, zones []string) backend.Backend {
+			return openBackend(t, startWithoutQuota(t, ganditest.Options{Domains: zones}), gandi.Config{})
+		},
 		Fresh: func(t *testing.T) backendtest.Subject {
 			// The suite makes thousands of requests in seconds, so the fake has no quota.
 			s := startWithoutQuota(t, o)

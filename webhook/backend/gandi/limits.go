@@ -27,12 +27,11 @@ func (c Config) Limits() backend.Limits { return limits(setting.WithDefaults(c).
 // for the number of values or the length of a TXT value, so the limits of DNS apply.
 func limits(defaultTTL time.Duration) backend.Limits {
 	const unsupported = "this webhook does not support it; existing records of this type are kept unchanged"
-	const unknown = "LiveDNS does not support the type"
 	return backend.Limits{
 		Types: types(),
 		Missing: map[string]string{
 			"ALIAS": unsupported, "CAA": unsupported, "DNAME": unsupported, "DS": unsupported, "SSHFP": unsupported, "TLSA": unsupported,
-			"HTTPS": unknown, "SVCB": unknown,
+			"HTTPS": unsupported, "SVCB": unsupported,
 		},
 		Wildcard:   true,
 		MinTTL:     minTTL,

@@ -156,7 +156,7 @@ func (w writer) Refusal(err error, edits []edit) batchwrite.Refusal {
 	if isInvalidBatch := r.Reason == batchwrite.Stale; isInvalidBatch {
 		r.Named = mentionedKeys(refusalText(err), edits)
 	}
-	return r
+	return r.OrFull()
 }
 
 // mentionedKeys returns the keys of the edits that a message of Route 53 is about.

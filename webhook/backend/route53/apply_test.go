@@ -153,7 +153,8 @@ func totalRequests(s *route53test.Server) (total int) {
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	names := sampletest.Size(10_000)
-	s, b, _, _ := startWithoutQuota(t, route53test.Options{}) // throttled requests would be counted, too
+	// Throttled requests would be counted, too. So many names need a higher quota of records.
+	s, b, _, _ := startWithoutQuota(t, route53test.Options{MaxRecordSets: -1})
 	applyAndCount := func(what string, changes []backend.Change) {
 		t.Helper()
 		s.Reset()

@@ -50,6 +50,17 @@ func harness(o route53test.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown:  "unknown.example",
 		Policies: samples(),
+		Small: func(t *testing.T) backendtest.Subject {
+			return harness(route53test.Options{MaxRecordSets: 41}).Fresh(t)
+		},
+		Many: func(t *testing.T, zones []string) backend.Backend {
+			s := route53test.New(o)
+			t.Cleanup(s.Close)
+			for _, name := range zones {
+				s.AddZone(route53test.Zone{Name: name})
+			}
+			return open(t, settings(s))
+		},
 		Fresh: func(t *testing.T) backendtest.Subject {
 			// The suite makes thousands of requests in seconds, so the fake has no quota.
 			s := route53test.New(o)

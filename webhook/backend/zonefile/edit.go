@@ -32,6 +32,9 @@ const (
 // errUnfit reports that the changed text does not have the intended meaning.
 var errUnfit = errors.New("it cannot be added to the zone file without changing other records")
 
+// tooLarge reports that the changed text would exceed the size limit.
+type tooLarge struct{ error }
+
 // replacements has the new records of each edited RRset in one file. A deleted RRset has none.
 type replacements map[backend.Key][]record
 
@@ -64,8 +67,10 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 
 	next := &content{Content: c.With(names), serial: serial}
 	next.served, next.ownership = c.served.with(served, serial), c.ownership.with(ownership, serial)
-	err := cmp.Or(next.served.checkSize(z.path), next.ownership.checkSize(z.ownershipPath()), z.checkMeaning(&next.served))
-	if err != nil {
+	if err := cmp.Or(next.served.checkSize(z.path), next.ownership.checkSize(z.ownershipPath())); err != nil {
+		return nil, &tooLarge{err}
+	}
+	if err := z.checkMeaning(&next.served); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnfit, err)
 	}
 	return next, nil

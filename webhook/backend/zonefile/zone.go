@@ -142,6 +142,8 @@ func (z *zone) Refusal(err error, _ []edit) batchwrite.Refusal {
 	switch {
 	case errors.Is(err, errChanged):
 		return batchwrite.Refusal{Reason: batchwrite.Stale, Kind: backend.Temporary, Err: err}
+	case errors.As(err, new(*tooLarge)):
+		return batchwrite.Refusal{Reason: batchwrite.Full, Err: err}
 	case errors.Is(err, errUnfit):
 		return batchwrite.Refusal{Reason: batchwrite.Unfit, Kind: backend.Rejected, Err: err}
 	}

@@ -3,6 +3,7 @@ package zonefile_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -14,16 +15,29 @@ const smallest = "@ 3600 IN SOA ns1.example.net. hostmaster.example.net. 1 7200 
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, backendtest.Harness{Unknown: "unknown.example", Fresh: func(t *testing.T) backendtest.Subject {
+	withFiles := func(t *testing.T, text string, zones ...string) backendtest.Subject {
 		directory := t.TempDir()
-		for _, zone := range []string{"zone.example", "other.example"} {
-			save(t, filepath.Join(directory, "db."+zone), smallest)
+		for _, zone := range zones {
+			save(t, filepath.Join(directory, "db."+zone), text)
 		}
 		return backendtest.Subject{
-			Backend: open(t, directory), Zone: "zone.example", Other: "other.example",
+			Backend: open(t, directory), Zone: zones[0],
 			Reopen: func(t *testing.T) backend.Backend { return open(t, directory) },
 		}
-	}})
+	}
+	backendtest.Run(t, backendtest.Harness{
+		Unknown: "unknown.example",
+		Fresh: func(t *testing.T) backendtest.Subject {
+			s := withFiles(t, smallest, "zone.example", "other.example")
+			s.Other = "other.example"
+			return s
+		},
+		Small: func(t *testing.T) backendtest.Subject {
+			const largest, room = 16 << 20, 2000
+			return withFiles(t, smallest+strings.Repeat(strings.Repeat(" ", 1023)+"\n", largest/1024)[room:], "zone.example")
+		},
+		Many: func(t *testing.T, zones []string) backend.Backend { return withFiles(t, smallest, zones...).Backend },
+	})
 }
 
 func open(t *testing.T, directory string) *zonefile.Backend {

@@ -131,6 +131,10 @@ func (p *Peer) steps(c Changes) []step {
 	if p.CreatesFirst {
 		steps = slices.Concat(stepsOf(opCreate, c.Create), stepsOf(opUpdate, c.UpdateNew), stepsOf(opDelete, c.Delete))
 	}
+	if p.ReplacesLast {
+		steps = slices.Concat(stepsOf(opDelete, c.Delete), stepsOf(opRemoveOld, c.UpdateOld), stepsOf(opCreate, c.Create),
+			stepsOf(opUpdate, c.UpdateNew))
+	}
 	if p.Unordered {
 		slices.Reverse(steps)
 	}
@@ -148,8 +152,22 @@ func (p *Peer) submit(s step) int {
 			return status
 		}
 	}
+	if (s.op == opCreate || s.op == opUpdate) && !p.hasRoomFor(s.Endpoint) {
+		return http.StatusInternalServerError
+	}
 	p.execute(s)
 	return statusAccepted
+}
+
+func (p *Peer) hasRoomFor(e Endpoint) bool {
+	if p.MaxRecords == 0 {
+		return true
+	}
+	records := len(e.Targets) - len(p.held[keyOf(e)].Targets)
+	for _, held := range p.held {
+		records += len(held.Targets)
+	}
+	return records <= p.MaxRecords
 }
 
 // countChange counts a change for the rate limit of the current minute.

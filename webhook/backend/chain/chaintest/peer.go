@@ -51,6 +51,7 @@ type Peer struct {
 
 	AllOrNothing  bool // a rejected record rejects the request before any change; otherwise the peer stops at that record
 	EachValue     bool // lists an endpoint for each value
+	ReplacesLast  bool // deletes the old values of updates first, and creates their new ones after all other records, like Cloudflare
 	CreatesFirst  bool // creates before it deletes, and silently loses a CNAME beside other records, like BIND
 	Jealous       bool // rejects a CNAME beside other records and other records beside a CNAME, like PowerDNS
 	DeletesFirst  bool // deletes replaced records before it creates any, and may stop in between
@@ -84,6 +85,8 @@ type Peer struct {
 	GatewayTimeout time.Duration
 	// ChangesPerMinute is the service's rate limit. Further changes in the same minute fail. 0 means no limit.
 	ChangesPerMinute int
+	// MaxRecords is the number of values that the service stores at most. 0 means no limit.
+	MaxRecords int
 
 	mu       sync.Mutex
 	held     map[key]Endpoint

@@ -53,6 +53,10 @@ func (s *Server) createChange(r *http.Request) (any, *refusal) {
 		c.Deletions[i] = normalized(d)
 	}
 
+	isDenied := func(r Record) bool { return s.isGranted != nil && !s.isGranted(r.Name) }
+	if slices.ContainsFunc(slices.Concat(c.Additions, c.Deletions), isDenied) {
+		return nil, refuse(http.StatusForbidden, "forbidden", "Forbidden")
+	}
 	for _, check := range []func(*zone, change) *refusal{s.checkSize, s.checkAdditions, s.checkDeletions, s.checkExisting, s.checkResult} {
 		if why := check(z, c); why != nil {
 			return nil, why

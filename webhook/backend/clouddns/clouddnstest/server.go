@@ -26,7 +26,7 @@ type Limits struct {
 	Bytes          int // totalRrdataSizePerChange: 100,000, counted in the text of rrdatas
 	RecordsPerSet  int // resourceRecordsPerRrset: 100
 	Delegation     int // nameserversPerDelegation: 8
-	SetsPerZone    int // rrsetsPerManagedZone; 0: no limit
+	SetsPerZone    int // rrsetsPerManagedZone: 10,000; 0: no limit
 	Page           int // RRsets in a page, at most; public reports say 1,000
 	ZonesPage      int // managed zones in a page
 	TokenLifetime  time.Duration
@@ -46,11 +46,12 @@ type Server struct {
 	limits     Limits
 	zones      []*zone
 	nextID     uint64
-	tokens     map[string]time.Time // when each access token expires
-	subjects   map[string]bool      // valid subject tokens
-	project    string               // project that the metadata server reports
-	denied     bool                 // no account has permissions
-	tokenDelay time.Duration        // delay before a token is issued
+	tokens     map[string]time.Time   // when each access token expires
+	subjects   map[string]bool        // valid subject tokens
+	project    string                 // project that the metadata server reports
+	denied     bool                   // no account has permissions
+	isGranted  func(name string) bool // nil: all record sets may be changed
+	tokenDelay time.Duration          // delay before a token is issued
 }
 
 // New starts a server without zones.
@@ -63,7 +64,7 @@ func New() (*Server, error) {
 		key: key,
 		limits: Limits{
 			Additions: 1000, Deletions: 1000, Bytes: 100_000, RecordsPerSet: 100, Delegation: 8, Page: 1000, ZonesPage: 100,
-			TokenLifetime: time.Hour,
+			SetsPerZone: 10_000, TokenLifetime: time.Hour,
 		},
 		nextID:   1_000_000_000_000_000_000, // as long as the service's IDs
 		tokens:   map[string]time.Time{},

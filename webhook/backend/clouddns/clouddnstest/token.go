@@ -106,6 +106,13 @@ func (s *Server) Deny(denied bool) {
 	s.denied = denied
 }
 
+// Grant only permits changes of the record sets with some names, as an IAM condition does. The names have a trailing dot.
+func (s *Server) Grant(isGranted func(name string) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isGranted = isGranted
+}
+
 // DelayTokens delays the responses to requests for tokens.
 func (s *Server) DelayTokens(d time.Duration) {
 	s.mu.Lock()

@@ -27,6 +27,7 @@ type Record struct {
 type domain struct {
 	name    string
 	records apicalltest.Sorted[*Record]
+	limit   int // of the RRsets; 0: none
 }
 
 // created is the response to a write.
@@ -79,6 +80,8 @@ func (d *domain) create(r *http.Request) response {
 	rec.Type = strings.ToUpper(rec.Type)
 	existing := d.records.Get(apicalltest.Key(rec.Name, rec.Type))
 	switch {
+	case existing == nil && d.limit > 0 && d.records.Len() >= d.limit:
+		return invalid("rrset_name", "the limit of records is reached") // a guess
 	case existing == nil:
 		return d.put(rec)
 	case d.sameValues(*existing, rec):
@@ -205,7 +208,7 @@ type refusal struct{ field, description string }
 
 // normalize returns the RRset as LiveDNS stores it, or why it rejects it.
 func (d *domain) normalize(r Record) (Record, *refusal) {
-	types := strings.Fields("A AAAA ALIAS CAA CDS CNAME DNAME DS KEY LOC MX NAPTR NS OPENPGPKEY PTR RP SPF SRV SSHFP TLSA TXT WKS")
+	types := strings.Fields("A AAAA ALIAS CAA CDS CNAME DNAME DS HTTPS KEY LOC MX NAPTR NS OPENPGPKEY PTR RP SPF SRV SSHFP SVCB TLSA TXT WKS")
 	fqdn := r.Name + "." + d.name
 	if r.Name == "@" {
 		fqdn = d.name
@@ -285,7 +288,7 @@ func (s *Server) Records(name string) []Record {
 func (s *Server) AddDomain(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.domains.Put(name, &domain{name: name, records: apicalltest.NewSorted[*Record]()})
+	s.domains.Put(name, &domain{name: name, records: apicalltest.NewSorted[*Record](), limit: s.options.MaxRecords})
 }
 
 // RemoveDomain deletes a domain with all its records.

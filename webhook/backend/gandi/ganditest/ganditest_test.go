@@ -97,7 +97,7 @@ func TestRejections(t *testing.T) {
 		{"a value twice", "PUT", records + "/www/A", rrset("", "", 300, "192.0.2.1", "192.0.2.1"), "", 400, "duplicate"},
 		{"text of 256 bytes in one string", "PUT", records + "/t/TXT", rrset("", "", 300, long), "", 400, "256 bytes"},
 		{"open quotes", "PUT", records + "/t/TXT", rrset("", "", 300, `"open`), "", 400, "invalid quotes"},
-		{"a type it does not know", "POST", records, rrset("x", "HTTPS", 300, "1 ."), "", 400, "rrset_type"},
+		{"a type it does not know", "POST", records, rrset("x", "URI", 300, `1 1 "https://example.net"`), "", 400, "rrset_type"},
 		{"a CNAME beside an address", "POST", records, rrset("www", "CNAME", 300, "elsewhere"), "", 400, "coexist"},
 		{"an address beside a CNAME", "PUT", records + "/alias/A", rrset("", "", 300, "192.0.2.1"), "", 400, "coexist"},
 		{"both in one step", "PUT", records + "/both",

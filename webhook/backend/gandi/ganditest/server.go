@@ -39,6 +39,7 @@ type Options struct {
 	PerPage     int           // records in a page by default; 0: 100
 	MaxPerPage  int           // the largest number in a page; 0: 500, the largest value known to be in use
 	PerMinute   int           // requests in a minute, more are throttled (reference: 1000); 0: no limit
+	MaxRecords  int           // RRsets in a domain; 0: no limit, because none is documented
 	Latency     time.Duration // delay of every response
 	MissingName bool          // a name without records is 404 instead of an empty list; the service's response is not known
 }

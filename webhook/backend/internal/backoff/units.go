@@ -48,17 +48,9 @@ type Units struct {
 
 	mu             sync.Mutex
 	failed         map[string]*failedUnit // by the name of the unit
+	queues         queues
 	seenRecoveries uint64
 }
-
-// cause is a class of errors whose failures are counted together.
-type cause struct {
-	limit       time.Duration // of the delay
-	isTemporary bool
-}
-
-// isAmbiguous reports whether an outage and an invalid unit both have such errors.
-func (c cause) isAmbiguous() bool { return c.isTemporary && c.limit > outageDelay }
 
 type failedUnit struct {
 	// retries has a Retry for each cause. The failures of an outage must not lengthen the delay after a rejection.
@@ -67,7 +59,18 @@ type failedUnit struct {
 	changes  []backend.Change
 	existing map[string]string // the result of Existing for its names, after the attempt
 	err      error
-	failedAt time.Time
+
+	failedAt, requestedAt time.Time
+}
+
+// lengthenDelay counts a failure with the current cause.
+func (f *failedUnit) lengthenDelay(ctx context.Context) {
+	retry := f.retries[f.cause]
+	retry.NoteFailure(ctx, f.cause.limit)
+	if f.cause.kind == backend.Rejected { // a retry rarely helps, so the delay grows twice as fast
+		retry.failures++
+	}
+	f.retries[f.cause] = retry
 }
 
 func (f *failedUnit) isDue() bool {
@@ -97,10 +100,11 @@ func (u *Units) Postponed(c backend.Change, existing Existing) *backend.Error {
 	defer u.mu.Unlock()
 	u.forgetOutage()
 	f := u.failed[c.Group()]
-	isDelayed := f != nil && !f.isDue() && f.has(c)
+	isDelayed := f != nil && (!f.isDue() || u.queues.isWaiting(f.cause)) && f.has(c)
 	if !isDelayed || !f.areRecordsUnchanged(existing) {
 		return nil
 	}
+	f.requestedAt = time.Now()
 	for _, e := range backend.Errors(f.err) {
 		if e.Key == c.Key() {
 			return e
@@ -117,10 +121,16 @@ func (u *Units) due(changes []backend.Change, existing Existing) (due []backend.
 		return changes, nil
 	}
 	u.forgetOutage()
+	units := backend.Units(changes)
+	failures := make([]*failedUnit, len(units))
+	for i, unit := range units {
+		failures[i] = u.find(unit, existing)
+	}
+	isAdmitted := u.queues.admit(failures)
 	var errs []error
-	for _, unit := range backend.Units(changes) {
-		if f := u.find(unit, existing); f != nil && !f.isDue() {
-			errs = append(errs, f.err)
+	for i, unit := range units {
+		if f := failures[i]; f != nil && !isAdmitted[f] {
+			errs, f.requestedAt = append(errs, f.err), time.Now()
 		} else {
 			due = append(due, unit...)
 		}
@@ -136,6 +146,7 @@ func (u *Units) forgetOutage() {
 		return
 	}
 	u.seenRecoveries = recoveries
+	maps.DeleteFunc(u.queues, func(c cause, _ *Retry) bool { return c.isAmbiguous() })
 	for _, f := range u.failed {
 		maps.DeleteFunc(f.retries, func(c cause, _ Retry) bool { return c.isAmbiguous() })
 	}
@@ -191,7 +202,7 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.failed == nil {
-		u.failed = map[string]*failedUnit{}
+		u.failed, u.queues = map[string]*failedUnit{}, queues{}
 	}
 	longestDelayAfter := u.LongestDelayAfter
 	if longestDelayAfter == nil {
@@ -199,17 +210,15 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 	}
 	now := time.Now()
 	byKey := errorsByKey(result)
-	// A unit is forgotten if it was not attempted again long after its delay.
-	maps.DeleteFunc(u.failed, func(_ string, f *failedUnit) bool { return now.Sub(f.failedAt) > 2*MaxDelay })
+	// A unit is forgotten if it was not requested again long after its delay.
+	maps.DeleteFunc(u.failed, func(_ string, f *failedUnit) bool { return now.Sub(f.requestedAt) > 2*MaxDelay })
 
+	ended := map[cause]bool{} // the causes that may no longer apply to other units
 	for _, unit := range backend.Units(changes) {
 		unitName := unit[0].Group()
 		err := errorOf(unit, byKey)
 		if err == nil {
-			if f := u.failed[unitName]; f != nil && f.cause.isTemporary && f.hasSameChanges(unit) {
-				u.Recoveries.note()
-			}
-			delete(u.failed, unitName)
+			u.noteSuccess(unit, ended)
 			continue
 		}
 		limit := longestDelayAfter(err)
@@ -224,16 +233,31 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 		for _, c := range unit {
 			f.existing[c.Key().Name] = existing(c.Key().Name)
 		}
-		f.err, f.failedAt = err, now
-		f.cause = cause{limit: limit, isTemporary: backend.KindOf(err) == backend.Temporary}
-		retry := f.retries[f.cause]
-		retry.NoteFailure(ctx, limit)
-		if backend.KindOf(err) == backend.Rejected { // a retry rarely helps, so the delay grows twice as fast
-			retry.failures++
+		f.err, f.failedAt, f.requestedAt = err, now, now
+		f.cause = cause{limit: limit, kind: backend.KindOf(err)}
+		if errors.Is(err, backend.ErrFull) {
+			f.cause = fullZone()
 		}
-		f.retries[f.cause] = retry
+		f.lengthenDelay(ctx)
 		u.failed[unitName] = f
 	}
+	if len(changes) > 0 {
+		u.queues.update(ctx, u.failed, ended, now)
+	}
+}
+
+// noteSuccess forgets the failure of a unit, and adds the causes to ended that its success may have ended for other units.
+func (u *Units) noteSuccess(unit []backend.Change, ended map[cause]bool) {
+	if f := u.failed[unit[0].Group()]; f != nil && f.hasSameChanges(unit) {
+		ended[f.cause] = true
+		if f.cause.kind == backend.Temporary {
+			u.Recoveries.note()
+		}
+	}
+	if backend.Growth(unit...) < 0 {
+		ended[fullZone()] = true
+	}
+	delete(u.failed, unit[0].Group())
 }
 
 // copyOf returns changes that stay as they are if the caller reuses the requested records.

@@ -105,6 +105,8 @@ const (
 	Stale Reason = iota
 	// Unfit means that the service cannot store a record, or that the request is too large.
 	Unfit
+	// Full means that the zone has no room for the record sets that the request adds.
+	Full
 	// Forbidden means that one change is not permitted. Others may be.
 	Forbidden
 	// Failed means that the cause is not in the request. It is unknown whether the changes were made.
@@ -125,12 +127,8 @@ type Refusal struct {
 	About func(backend.Key) error
 }
 
-const (
-	// maxRefreshes is how often the existing records are read again for a unit before it fails.
-	maxRefreshes = 3
-	// maxDenials is the number of forbidden units in a row after which a forbidden request is no longer split to find permitted units.
-	maxDenials = 3
-)
+// maxRefreshes is how often the existing records are read again for a unit before it fails.
+const maxRefreshes = 3
 
 var errNoTimeLeft = errors.New("too little time is left to begin another")
 
@@ -180,6 +178,7 @@ func (b Batches[R]) Apply(ctx context.Context, listed *Content[R], changes []bac
 type apply[R any] struct {
 	Batches[R]
 	report
+	space space
 }
 
 // formOrRefuse returns the changes of a unit as the service will store them. If it cannot store one of them, the unit is refused.

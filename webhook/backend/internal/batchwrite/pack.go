@@ -51,21 +51,28 @@ func (c Cost) overlap(o, room Cost) (sum float64) {
 // pack distributes units (groups of changes) over as few requests as possible. A request is a list of units, and a round is a list of
 // requests that can be sent concurrently.
 //
-// There are two rounds, because services reject an alias of a record that does not exist: if one unit creates the target of another unit's
-// alias, the alias is sent in the second round.
-func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
+// Services reject an alias of a record that does not exist. So if one unit creates the target of another unit's alias, the alias is sent
+// in the last round. A unit that frees room in one request and needs it in the next has a round of its own, because the zone may be full.
+func (b Batches[R]) pack(units []*unit[R]) (rounds [][][]*unit[R]) {
 	created := unitsByCreatedRecord(units)
 	var independent, dependent []*unit[R]
 	for _, u := range units {
-		if u.needsAliasTarget(created) {
+		switch {
+		case u.needsAliasTarget(created):
 			dependent = append(dependent, u)
-		} else {
+		case b.Scope == RRset && u.changesType():
+			rounds = append(rounds, [][]*unit[R]{{u}})
+		default:
 			independent = append(independent, u)
 		}
 	}
-	rounds[0] = b.packRound(independent)
-	rounds[1] = b.packRound(dependent)
-	return rounds
+	return append(rounds, b.packRound(independent), b.packRound(dependent))
+}
+
+// changesType reports whether the unit deletes one record set and creates another.
+func (u *unit[R]) changesType() bool {
+	return slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.After == nil }) &&
+		slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Before == nil })
 }
 
 // packRound distributes units that do not depend on each other over requests.
@@ -214,23 +221,4 @@ func (b Batches[R]) record(r *backend.RRset) *Record[R] {
 		return nil
 	}
 	return &Record[R]{Key: r.Key, Set: r, Raw: b.Encode(r)}
-}
-
-// divide separates the refused units that change an RRset in named from the rest. If either group is empty, it returns two halves.
-func divide[R any](units []*unit[R], named []backend.Key) (first, second []*unit[R]) {
-	blamed := make(map[backend.Key]bool, len(named))
-	for _, key := range named {
-		blamed[key] = true
-	}
-	for _, u := range units {
-		if slices.ContainsFunc(u.changes, func(c backend.Change) bool { return blamed[c.Key()] }) {
-			first = append(first, u)
-		} else {
-			second = append(second, u)
-		}
-	}
-	if len(first) == 0 || len(second) == 0 {
-		return units[:len(units)/2], units[len(units)/2:]
-	}
-	return first, second
 }

@@ -170,7 +170,7 @@ func TestDivideSeparatesTheNamedUnits(t *testing.T) {
 		{named: named("a", "b", "c"), first: 1},
 		{named: named("x"), first: 1},
 	} {
-		if first, second := divide(units, c.named); len(first) != c.first || len(first)+len(second) != 3 {
+		if first, second := divide(units, Refusal{Named: c.named}); len(first) != c.first || len(first)+len(second) != 3 {
 			t.Errorf("%v: %d and %d, want %d first", c.named, len(first), len(second), c.first)
 		}
 	}

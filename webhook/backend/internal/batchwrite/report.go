@@ -143,11 +143,13 @@ func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	return failed
 }
 
-// deniedTooOften reports whether so many units in a row are forbidden that the remaining units are not tried one by one.
-func (r *report) deniedTooOften() bool {
+// deniedTooOften reports whether so many units in a row are forbidden that a forbidden request is no longer divided. That takes longer
+// if some of its units may well be permitted: because other changes were, or because its names are in several subdomains.
+func (r *report) deniedTooOften(isOneSubdomain bool) bool {
+	const few, many = 8, 64
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.denials >= maxDenials
+	return r.denials >= many || r.denials >= few && isOneSubdomain && r.done == 0
 }
 
 // stop ends the Apply for a reason that does not concern these units, and skips them. Only the first reason is kept.

@@ -84,9 +84,18 @@ func (a *apply[R]) sendOnce(ctx context.Context, units []*unit[R]) (_ Refusal, o
 	for _, u := range units {
 		edits = append(edits, u.edits...)
 	}
-	if err := a.Send(ctx, edits); err != nil {
-		return a.Refusal(err, edits), false
+	added := growth(edits)
+	if known := a.space.refuses(added); known != nil {
+		return *known, false
 	}
+	if err := a.Send(ctx, edits); err != nil {
+		refusal := a.Refusal(err, edits)
+		if refusal.Reason == Full {
+			refusal = a.space.noteFull(added, refusal)
+		}
+		return refusal, false
+	}
+	a.space.noteMade(added)
 	a.ZoneState.wrote(edits)
 	for _, u := range units {
 		a.noteMade(u.changes)
@@ -112,10 +121,10 @@ func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusa
 	if len(units) == 1 || isCausedByService {
 		return a.fail(units, r)
 	}
-	if r.Reason == Forbidden && a.deniedTooOften() {
+	if r.Reason == Forbidden && a.deniedTooOften(len(parentsOf(units)) == 1) {
 		return a.fail(units, r)
 	}
-	some, others := divide(units, r.Named)
+	some, others := divide(units, r)
 	someFailed := a.send(ctx, some)
 	othersFailed := a.send(ctx, others)
 	return cmp.Or(someFailed, othersFailed)

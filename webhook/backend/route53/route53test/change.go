@@ -1,6 +1,7 @@
 package route53test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -48,10 +49,19 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 		return changeInfo{}, s.invalid([]string{"Number of characters limit of 32000 exceeded."})
 	}
 
+	if s.options.ChangeBurst > 0 && !s.changeBucket.AllowN(time.Now(), len(c.ChangeBatch.Changes)) {
+		return changeInfo{}, refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
+	}
+
 	draft := *z
 	draft.sets = z.sets.Clone()
 	if failure := s.changeDraft(&draft, c); failure != nil {
 		return changeInfo{}, failure
+	}
+
+	// Developer Guide, Quotas: records per hosted zone. The message is a guess.
+	if limit := cmp.Or(s.options.MaxRecordSets, 10_000); limit > 0 && draft.sets.Len() > max(limit, z.sets.Len()) {
+		return changeInfo{}, s.invalid([]string{fmt.Sprintf("The limit of %d resource record sets in the hosted zone is exceeded.", limit)})
 	}
 
 	z.sets = draft.sets

@@ -32,6 +32,11 @@ type Options struct {
 	// Burst is the size of a token bucket that is refilled with PerSecond requests a second; 0: unused requests are not saved.
 	// AWS documents 50 and 10 for an account.
 	Burst int
+	// ChangeBurst is the size of a token bucket for changes of record sets, which is refilled with 100 a second; 0: no limit.
+	// AWS documents 1,500 for an account.
+	ChangeBurst int
+	// MaxRecordSets is the largest number of record sets in a zone. 0: 10,000; below 0: any number, as for a customer with a higher quota.
+	MaxRecordSets int
 	// Terse omits the records from InvalidChangeBatch.
 	Terse bool
 	// SyncAfter is how long a change stays PENDING.
@@ -40,10 +45,10 @@ type Options struct {
 	CredentialLife time.Duration
 }
 
-// WithQuota returns the options with the rate limit that AWS documents for an account, unless they have another one.
+// WithQuota returns the options with the rate limits that AWS documents for an account, unless they have others.
 func (o Options) WithQuota() Options {
 	if o.PerSecond == 0 {
-		o.PerSecond, o.Burst = 10, 50
+		o.PerSecond, o.Burst, o.ChangeBurst = 10, 50, 1500
 	}
 	return o
 }
@@ -68,6 +73,7 @@ type Server struct {
 	handler         http.Handler
 	http            *httptest.Server
 	isLimitExceeded func() bool // counts a request
+	changeBucket    *rate.Limiter
 
 	mu           sync.Mutex
 	zones        apicalltest.Sorted[*zone] // by ID
@@ -83,7 +89,7 @@ type Server struct {
 // New starts a Server without zones.
 func New(o Options) *Server {
 	s := &Server{
-		options: o, isLimitExceeded: o.newLimit(),
+		options: o, isLimitExceeded: o.newLimit(), changeBucket: rate.NewLimiter(100, o.ChangeBurst),
 		zones: apicalltest.NewSorted[*zone](), healthChecks: map[string]bool{}, changes: map[string]time.Time{},
 		denied: map[string]bool{},
 		keys:   map[string]*key{AccessKeyID: {secret: SecretAccessKey, principal: "arn:aws:iam::" + Account + ":user/administrator"}},

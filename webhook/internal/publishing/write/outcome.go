@@ -63,12 +63,15 @@ type Outcome struct {
 }
 
 // failedChange is why a change was not made: result for metrics, and why for users.
-type failedChange struct{ result, why string }
+type failedChange struct {
+	result, why string
+	lacksRoom   bool // the zone is full
+}
 
 func (o *Outcome) fail(x *Entry, kind backend.Kind, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.mark(x, failedChange{resultOf(kind), err.Error()})
+	o.mark(x, failedChange{result: resultOf(kind), why: err.Error()})
 	o.Failures = append(o.Failures, &Failure{x, kind, err})
 }
 
@@ -99,7 +102,7 @@ func (o *Outcome) addLate(part []*Entry, cause error) {
 	defer o.mu.Unlock()
 	o.late = true
 	for _, x := range part {
-		o.mark(x, failedChange{resultLate, errUnreached.Error()})
+		o.mark(x, failedChange{result: resultLate, why: errUnreached.Error()})
 	}
 	o.Failures = append(o.Failures, &Failure{part[0], backend.Temporary, fmt.Errorf("%w: %w", errUnreached, cause)})
 }
@@ -125,7 +128,7 @@ func (o *Outcome) add(ctx context.Context, part []*Entry, err error) {
 			o.late = true
 			result = resultLate
 		}
-		why := failedChange{result, e.Error()}
+		why := failedChange{result: result, why: e.Error(), lacksRoom: errors.Is(e, backend.ErrFull)}
 		for _, x := range affected {
 			o.mark(x, why)
 			if e.Kind == backend.Temporary {

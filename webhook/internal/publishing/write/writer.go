@@ -99,8 +99,14 @@ func (w *Writer) run(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot,
 	zones.InParallel(jobs, viewOf, func(j *Job) { w.runJob(ctx, j, w.sharedIn(snapshot, j.View.In(j.Zone)), out) })
 }
 
-// runJob makes the changes of one zone in batches. It logs each batch at once, because the webhook can be killed before the last one.
+// runJob makes the changes of one zone.
 func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outcome) {
+	w.runBatches(ctx, j, zone, out)
+	w.updateInFullZone(ctx, j, zone, out)
+}
+
+// runBatches logs each batch at once, because the webhook can be killed before the last one.
+func (w *Writer) runBatches(ctx context.Context, j *Job, zone *share.Zone, out *Outcome) {
 	policies := w.Policies.SharePolicies(j.View)
 	log := w.Log.With("view", j.View.Name)
 	for batch := range batches(j.Entries) {

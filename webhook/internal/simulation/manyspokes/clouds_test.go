@@ -87,7 +87,7 @@ func clouds() map[string]func(t *testing.T, isLimited bool) *cloud {
 // newRoute53 returns a fake with the token bucket that AWS documents for an account.
 func newRoute53(t *testing.T, isLimited bool) *cloud {
 	t.Helper()
-	var o route53test.Options
+	o := route53test.Options{MaxRecordSets: -1} // 5,000 names need a higher quota
 	if isLimited {
 		o = o.WithQuota()
 	}
@@ -209,6 +209,7 @@ func newGoogle(t *testing.T, _ bool) *cloud {
 	t.Helper()
 	s := must(clouddnstest.New())
 	t.Cleanup(func() { _ = s.Close() })
+	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 0 }) // 5,000 names need a higher quota
 	projects := googleProjects()
 	projectOf := func(key string) string { return projects[key[strings.LastIndex(key, ".")+1:]] }
 	ids := &zoneIDs{ids: map[string]string{}}

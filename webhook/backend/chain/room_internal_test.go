@@ -1,0 +1,153 @@
+package chain
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+)
+
+func TestRoomUpTo(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[int]int{0: 200, 199: 1, 200: 0, 201: 799, 3500: 0, 3501: math.MaxInt} {
+		if got := roomUpTo(append(zoneLimits("cloudflare"), 0), size); got != want {
+			t.Errorf("%d records: room for %d, want %d", size, got, want)
+		}
+	}
+}
+
+// smallZone is a cluster with more names than its zone has room for.
+type smallZone struct {
+	*testing.T
+	*Backend
+	peer       *chaintest.Peer
+	names      int
+	operations int // in all requests
+}
+
+// synchronize requests what external-dns would, and returns the addresses of the names that are published with their ownership records.
+func (z *smallZone) synchronize(value string) (published map[string]string) {
+	z.Helper()
+	existing := func() existingRecords {
+		listing, err := z.recentListing(z.Context(), time.Now().Add(-time.Hour))
+		if err != nil {
+			z.Fatal(err)
+		}
+		return listing.in(testZone)
+	}
+	var changes []backend.Change
+	for i, before := 0, existing(); i < z.names; i++ {
+		a, owner := address(fmt.Sprint("app", i), value), record(fmt.Sprint("a-app", i), "TXT", "owner")
+		if old := before.find(a.Key); old == nil {
+			changes = append(changes, backend.Change{New: a}, backend.Change{New: owner, Unit: a.Name})
+		} else if !old.Same(a) {
+			changes = append(changes, backend.Change{Old: old, New: a}, backend.Change{Old: owner, New: owner, Unit: a.Name})
+		}
+	}
+	for _, e := range backend.Errors(z.Apply(z.Context(), testZone, changes)) {
+		if !errors.Is(e, backend.ErrFull) && z.config.Provider != "" {
+			z.Fatalf("got %v, want an error about a full zone", e)
+		}
+	}
+	for _, c := range z.peer.Applied() {
+		z.operations += 1 + len(c.Create) + len(c.Delete) + 2*len(c.UpdateNew)
+	}
+
+	published = map[string]string{}
+	after := existing()
+	for _, r := range after.sets {
+		if r.Type == "A" && after.find(backend.Key{Name: "a-" + r.Name, Type: "TXT"}) != nil {
+			published[r.Name] = r.Values[0]
+		}
+	}
+	if len(after.sets) != 2*len(published) {
+		z.Fatalf("%d records belong to %d names, want each name with its ownership record", len(after.sets), len(published))
+	}
+	return published
+}
+
+func TestAFullZoneCostsNoNameAndFewCalls(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		provider     string
+		limit, names int
+		style        func(*chaintest.Peer)
+	}{
+		"Cloudflare's free plan":     {"cloudflare", 200, 1000, nil},
+		"its older free plan":        {"cloudflare", 1000, 2000, nil},
+		"one name too many":          {"cloudflare", 200, 101, nil},
+		"an unknown limit":           {"", 100, 120, nil},
+		"room for half a name":       {"", 101, 120, nil},
+		"room for half of one name":  {"", 101, 51, nil},
+		"all or nothing":             {"", 101, 120, func(p *chaintest.Peer) { p.AllOrNothing = true }},
+		"errors are hidden":          {"", 101, 120, func(p *chaintest.Peer) { p.HidesErrors = true }},
+		"the order of writes varies": {"", 101, 120, func(p *chaintest.Peer) { p.ReplacesLast, p.Unordered = false, true }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				p := chaintest.New()
+				p.MaxRecords, p.ReplacesLast, p.ContinuesOnError = c.limit, true, true
+				if c.style != nil {
+					c.style(p)
+				}
+				b, _ := openOn(t, Config{}, toPeer(p, immediately))
+				b.config.Provider = c.provider
+				z := &smallZone{T: t, Backend: b, peer: p, names: c.names}
+				run := func(d time.Duration, value string) (published map[string]string) {
+					for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
+						published = z.synchronize(value)
+					}
+					return published
+				}
+
+				first := run(time.Minute, "192.0.2.1")
+				if len(first) != c.limit/2 || c.provider != "" && z.operations > c.limit+30 {
+					t.Fatalf("%d names are published by %d operations, want %d names", len(first), z.operations, c.limit/2)
+				}
+				z.operations = 0
+				if run(5*time.Minute, "192.0.2.1"); z.operations > 60 {
+					t.Errorf("the retries of five minutes have %d operations", z.operations)
+				}
+
+				moved := z.synchronize("192.0.2.2")
+				for name := range first {
+					if moved[name] != "192.0.2.2" {
+						t.Fatalf("%s has the address %q, want the new one", name, moved[name])
+					}
+				}
+
+				p.Do(func() { p.MaxRecords = 0 })
+				if all := run(2*time.Minute, "192.0.2.2"); len(all) != c.names {
+					t.Errorf("%d names are published when there is room, want %d", len(all), c.names)
+				}
+			})
+		})
+	}
+}
+
+func TestStages(t *testing.T) {
+	t.Parallel()
+	one, two := address("www", "192.0.2.1"), record("www", "A", "192.0.2.2", "192.0.2.3")
+	for name, c := range map[string]struct {
+		unit []backend.Change
+		want stage
+	}{
+		"an update":          {[]backend.Change{{Old: one, New: address("www", "192.0.2.2")}}, needingNoRoom},
+		"a deletion":         {[]backend.Change{{Old: two}}, needingNoRoom},
+		"another type":       {[]backend.Change{{Old: one}, {New: record("www", "CNAME", "lb.example.net")}}, needingNoRoom},
+		"a further address":  {[]backend.Change{{Old: one, New: two}}, extendingNames},
+		"a further RRset":    {[]backend.Change{{Old: one, New: one}, {New: record("www", "AAAA", "2001:db8::1")}}, extendingNames},
+		"a name that is new": {[]backend.Change{{New: one}}, addingNames},
+	} {
+		if got := byStage(c.unit); !slices.Equal(got[c.want], c.unit) {
+			t.Errorf("%s: got %v, want the stage %d", name, got, c.want)
+		}
+	}
+}
