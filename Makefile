@@ -26,7 +26,7 @@ PROGRAMS := $(patsubst %/main.go,%,$(wildcard */main.go))
 
 # Programs that the tests and the demo use. e2e/go.mod pins those whose dependencies are compatible, and e2e/tools pins the others.
 TOOLS := kube-apiserver etcd kube-apiserver-v1.31 external-dns-v0.24 coredns controller-gen helm promtool kubeconform external-dns-v0.20 \
-         etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy kubectl traefik
+         etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy kubectl traefik moto
 LINT  := golangci-lint
 # Programs that the demo needs with REAL, WAN or ZONES.
 DEMO  := kube-apiserver etcd coredns-small external-dns-small

@@ -1,10 +1,13 @@
 package route53
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -15,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
+	smithyxml "github.com/aws/smithy-go/encoding/xml"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"golang.org/x/time/rate"
@@ -81,9 +85,6 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 			}
 			began := time.Now()
 			out, meta, err := next.HandleDeserialize(ctx, in)
-			if err == nil && isWebPage(out.RawResponse) {
-				err = errWebPage
-			}
 			if isThrottled(err) {
 				hosted.NoteThrottled(ctx)
 			}
@@ -96,6 +97,7 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 			out, meta, err := next.HandleDeserialize(ctx, in)
 			if resp, ok := out.RawResponse.(*smithyhttp.Response); ok && err == nil {
 				apicall.Bound(resp.Response)
+				err = checkRoot(resp.Response, awsmiddleware.GetOperationName(ctx))
 			}
 			return out, meta, err
 		})
@@ -108,13 +110,25 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 	}
 }
 
-// errWebPage means that the response is a web page, for example the login page of a proxy. The SDK would read it as XML without the
+// errWebPage means that the response is another document, for example the login page of a proxy. The SDK would read it as XML without the
 // expected elements: a zone without records, or a successful change.
-var errWebPage = errors.New("the response is a web page, not one of AWS's API. Check for a proxy in between")
+var errWebPage = errors.New("the response is not a complete page of AWS's API, but for example a web page. Check for a proxy in between")
 
-func isWebPage(answer any) bool {
-	resp, ok := answer.(*smithyhttp.Response)
-	return ok && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html")
+// checkRoot returns an error if a successful response is not the document of an operation. It leaves the body unread.
+func checkRoot(resp *http.Response, operation string) error {
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return nil
+	}
+	var read bytes.Buffer
+	root, err := smithyxml.FetchRootElement(xml.NewDecoder(io.TeeReader(resp.Body, &read)))
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(&read, resp.Body), resp.Body}
+	if errors.Is(err, io.EOF) || errors.As(err, new(*xml.SyntaxError)) || err == nil && root.Name.Local != operation+"Response" {
+		return errWebPage
+	}
+	return err
 }
 
 const longestWait = 5 * time.Second
