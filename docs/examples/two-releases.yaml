@@ -22,7 +22,7 @@ spec:
             - --rfc2136-host=192.0.2.53
             - --rfc2136-port=53
             - --rfc2136-zone=example.org
-            - --rfc2136-tsig-axfr
+            - --rfc2136-axfr
             - --rfc2136-tsig-keyname=externaldns
             - --rfc2136-tsig-secret-alg=hmac-sha256
           env:
@@ -50,7 +50,7 @@ spec:
             - --rfc2136-host=10.0.0.53
             - --rfc2136-port=53
             - --rfc2136-zone=example.org
-            - --rfc2136-tsig-axfr
+            - --rfc2136-axfr
             - --rfc2136-tsig-keyname=externaldns
             - --rfc2136-tsig-secret-alg=hmac-sha256
           env:
