@@ -317,10 +317,20 @@ func TestLostResponses(t *testing.T) {
 	}
 }
 
+// An account may make 1,500 changes at once, and then 100 a second.
+func TestAThrottledBatchIsOnlyRepeatedOnce(t *testing.T) {
+	t.Parallel()
+	_, b, _, _ := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 2 })
+	if err := b.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1")); err != nil || len(list(t, b)) != 2000 {
+		t.Errorf("%d record sets exist, %.300v; want 2000", len(list(t, b)), err)
+	}
+}
+
 // A failed request is repeated. If all its attempts fail, only the changes of that batch fail.
 func TestFailedRequests(t *testing.T) {
 	t.Parallel()
-	s, b, _, seen := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 3 })
+	// With the quota, the fake would add its own failures to those that are counted here.
+	s, b, _, seen := startWithoutQuota(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 3 })
 	list(t, b)
 	unavailable := route53test.Fault{Operation: "ChangeResourceRecordSets", Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable"}
 

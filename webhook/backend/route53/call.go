@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/smithy-go"
 	smithyxml "github.com/aws/smithy-go/encoding/xml"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -140,6 +141,33 @@ func newRetryer(attempts int) aws.RetryerV2 {
 		o.MaxBackoff = longestWait
 		o.RateLimiter = ratelimit.None // the SDK's limiter would stop all retries for minutes after a long outage
 	})
+}
+
+// changesPerSecond is how many changes of record sets AWS allows an account, after a burst.
+const changesPerSecond = 100
+
+// retryAfterRefill makes a throttled batch wait until the account may make so many changes again. The usual waits are too short for that.
+func retryAfterRefill(changes int) func(*service.Options) {
+	return func(o *service.Options) {
+		if inner, isV2 := o.Retryer.(aws.RetryerV2); isV2 {
+			o.Retryer = refillRetryer{inner, time.Duration(changes) * time.Second / changesPerSecond}
+		}
+	}
+}
+
+// refillRetryer is a retryer that waits at least for a time after the error Throttling.
+type refillRetryer struct {
+	aws.RetryerV2
+	refill time.Duration
+}
+
+// RetryDelay implements aws.Retryer.
+func (p refillRetryer) RetryDelay(attempt int, cause error) (time.Duration, error) {
+	wait, err := p.RetryerV2.RetryDelay(attempt, cause)
+	if api, ok := errors.AsType[smithy.APIError](cause); ok && api.ErrorCode() == "Throttling" {
+		wait = max(wait, p.refill)
+	}
+	return wait, err
 }
 
 // retryUntilDeadline makes a call return the last error if the next attempt would be after the deadline of ctx, because that explains more

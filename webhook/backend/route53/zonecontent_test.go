@@ -219,7 +219,7 @@ func TestOwnershipOfPoliciesAndAliases(t *testing.T) {
 
 func TestAliasesAndTheirTargetsAreInOneBatch(t *testing.T) {
 	t.Parallel()
-	s, b, id, _ := start(t, route53test.Options{})
+	s, b, id, _ := startWithoutQuota(t, route53test.Options{}) // throttled requests would be counted, too
 	list(t, b)
 	var changes []backend.Change
 	for i := range 1500 {
