@@ -27,16 +27,29 @@ const (
 	largePages = "--cloudflare-dns-records-per-page=5000"
 )
 
-// cloudflareAccount has a zone with 4,000 records. With the provider's default pages, a listing takes longer than the backend's timeout.
+// cloudflareAccount has one zone.
 type cloudflareAccount struct {
 	*testing.T
 	*cloudflaretest.Server
 	source *stack.Connector
 }
 
-func newCloudflareAccount(t *testing.T) *cloudflareAccount {
+// newFreeCloudflareAccount returns an account with an empty zone.
+func newFreeCloudflareAccount(t *testing.T) *cloudflareAccount {
 	t.Helper()
 	a := &cloudflareAccount{T: t, Server: cloudflaretest.New(largeZone), source: stack.NewConnector(t)}
+	server := httptest.NewServer(a)
+	t.Cleanup(server.Close)
+	t.Setenv("CLOUDFLARE_BASE_URL", server.URL+"/")
+	t.Setenv("CF_API_TOKEN", cloudflaretest.Token)
+	return a
+}
+
+// newCloudflareAccount returns an account with 4,000 records. With the provider's default pages, a listing takes longer than the backend's
+// timeout.
+func newCloudflareAccount(t *testing.T) *cloudflareAccount {
+	t.Helper()
+	a := newFreeCloudflareAccount(t)
 	a.Plan = math.MaxInt // only the Enterprise plan allows so many
 	a.Delay = 300 * time.Millisecond
 	var records []cloudflaretest.Record
@@ -44,10 +57,6 @@ func newCloudflareAccount(t *testing.T) *cloudflareAccount {
 		records = append(records, cloudflaretest.Record{Name: fmt.Sprintf("old%d.%s", i, largeZone), Type: "A", Content: "198.51.100.1", TTL: 1})
 	}
 	a.must(a.Add(largeZone, records...))
-	server := httptest.NewServer(a)
-	t.Cleanup(server.Close)
-	t.Setenv("CLOUDFLARE_BASE_URL", server.URL+"/")
-	t.Setenv("CF_API_TOKEN", cloudflaretest.Token)
 	return a
 }
 
@@ -149,5 +158,38 @@ func TestAProviderWhoseListingExceedsTheTimeoutPublishes(t *testing.T) {
 	const perListing, listings = 44, 4 // at the start, before the write, for the write, and after it
 	if calls := a.Calls(); calls > listings*perListing {
 		t.Errorf("%d calls, want no repeated listing", calls)
+	}
+}
+
+func TestNamesInAFullZoneAtCloudflareFollowTheirAddress(t *testing.T) {
+	a := newFreeCloudflareAccount(t)
+	publishedAt := func(address string) (names []string) {
+		var endpoints []*endpoint.Endpoint
+		for i := range 1000 {
+			endpoints = append(endpoints, endpoint.NewEndpoint(fmt.Sprintf("app%d.%s", i, largeZone), "A", address))
+		}
+		a.source.Serve(endpoints...)
+		a.must(stack.Eventually(t.Context(), 3*time.Minute, func(context.Context) error {
+			names = nil
+			records := a.Records(largeZone)
+			for _, r := range records {
+				if r.Content == address {
+					names = append(names, r.Name)
+				}
+			}
+			if len(names) != cloudflaretest.FreePlan/2 || len(records) != cloudflaretest.FreePlan {
+				return fmt.Errorf("%d of %d records have the address %s", len(names), len(records), address)
+			}
+			return nil
+		}))
+		slices.Sort(names)
+		return names
+	}
+	a.startWebhook(largePages)
+	if before, after := publishedAt("203.0.113.1"), publishedAt("203.0.113.2"); !slices.Equal(before, after) {
+		t.Errorf("these names are published: %v, want %v", after, before)
+	}
+	if calls := a.Calls(); calls > 600 {
+		t.Errorf("%d calls, want half of the 1,200 to be left", calls)
 	}
 }

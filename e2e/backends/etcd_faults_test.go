@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -256,6 +257,41 @@ func TestEtcdStaysReadableWhenFull(t *testing.T) {
 	if sets, err := b.List(t.Context(), etcdZone); err != nil || len(sets) == 0 {
 		t.Errorf("list of a full etcd: %d RRsets, %v", len(sets), err)
 	}
+}
+
+func TestEtcdWritesThePermittedNamesBesideForbiddenOnes(t *testing.T) {
+	e := startEtcd(t, stack.EtcdConfig{NoSync: true, RootPassword: "root"})
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	labels := strings.Split(etcdZone, ".")
+	slices.Reverse(labels)
+	prefix := "/skydns/" + strings.Join(labels, "/") + "/"
+	must(e.AddUser(t.Context(), "apps", "secret", prefix+"apps/"))
+	root, err := e.Client()
+	must(err)
+	defer func() { must(root.Close()) }()
+	_, err = root.RoleGrantPermission(t.Context(), "apps", "/", clientv3.GetPrefixRangeEnd("/"), clientv3.PermissionType(clientv3.PermRead))
+	must(err)
+	existing := recordSet("mail."+etcdZone, "A", 60, "10.0.0.1")
+	admin := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Username: "root", Password: "root"})
+	must(admin.Apply(t.Context(), etcdZone, []backend.Change{{New: &existing}}))
+
+	want := []backend.RRset{existing}
+	var changes []backend.Change
+	for i := range 200 {
+		forbidden, permitted := recordSet(fmt.Sprintf("n%d.%s", i, etcdZone), "A", 60, "10.0.0.2"),
+			recordSet(fmt.Sprintf("n%d.apps.%s", i, etcdZone), "A", 60, "10.0.0.2")
+		changes, want = append(changes, backend.Change{New: &forbidden}, backend.Change{New: &permitted}), append(want, permitted)
+	}
+	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Username: "apps", Password: "secret"})
+	if err := b.Apply(t.Context(), etcdZone, changes); backend.KindOf(err) != backend.Denied || len(backend.Errors(err)) != 200 {
+		t.Errorf("got %d errors, want a denial for each forbidden name: %.300v", len(backend.Errors(err)), err)
+	}
+	requireZone(t, b, etcdZone, want...)
 }
 
 // etcdHosts returns the changes that create n hosts with an ownership record each, and the resulting RRsets.

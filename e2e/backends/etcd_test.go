@@ -11,6 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
@@ -61,12 +62,16 @@ func openEtcd(t *testing.T, cfg etcd.Config) *etcd.Backend {
 
 func TestEtcdConformance(t *testing.T) {
 	lab := newEtcdLab(t)
-	backendtest.Run(t, backendtest.Harness{Fresh: func(t *testing.T) backendtest.Subject {
-		return backendtest.Subject{
-			Backend: lab.open(t), Zone: lab.zone(), Other: lab.zone(), Verify: lab.verify,
-			Reopen: func(t *testing.T) backend.Backend { return lab.open(t) },
-		}
-	}})
+	backendtest.Run(t, backendtest.Harness{
+		Fresh: func(t *testing.T) backendtest.Subject {
+			return backendtest.Subject{
+				Backend: lab.open(t), Zone: lab.zone(), Other: lab.zone(), Verify: lab.verify,
+				Reopen: func(t *testing.T) backend.Backend { return lab.open(t) },
+			}
+		},
+		Many:  func(t *testing.T, _ []string) backend.Backend { return lab.open(t) }, // etcd has every zone
+		Zones: sampletest.Size(1000),
+	})
 }
 
 // verify queries CoreDNS, which has two quirks. It returns a CNAME only for an address query, and only if the target has an address or is

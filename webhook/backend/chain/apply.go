@@ -27,7 +27,7 @@ func longestDelayAfter(err error) time.Duration {
 	switch {
 	case errors.Is(err, errLater), errors.Is(err, errSearchEnded): // the search continues with the unit
 		return 0
-	case concernsRecord(err), errors.Is(err, backend.ErrFull):
+	case concernsRecord(err):
 		return backoff.MaxDelay
 	}
 	return backoff.LongestDelayAfter(err)

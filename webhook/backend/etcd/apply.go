@@ -19,6 +19,8 @@ const (
 	maxParallelTransactions = 8
 	maxAttempts             = 6
 	maxSharedAttempts       = 2 // after that many conflicts, a unit gets its own transaction, so that it delays no others
+	// maxDenials is the number of forbidden transactions after which the user probably may write nothing, unless a change was made.
+	maxDenials = 256
 )
 
 var (
@@ -55,6 +57,7 @@ type apply struct {
 	unreached    []backend.Change   // changes that were not tried
 	rev          int64              // revision of the last transaction
 	stopped      bool               // an error would also affect the other changes
+	denials      int                // forbidden transactions
 	deletedNames []string           // names with deleted RRsets
 }
 
@@ -181,7 +184,7 @@ func (a *apply) planOrFinish(ctx context.Context, unit []backend.Change) (_ *pla
 	return nil, false
 }
 
-// commit sends one transaction. If etcd rejects it because of its size, each unit is sent separately.
+// commit sends one transaction. If etcd rejects it because of its size or the permission for a key, each unit is sent separately.
 func (a *apply) commit(ctx context.Context, b *batch) {
 	if a.isStopped(ctx) {
 		for _, p := range b.plans {
@@ -192,14 +195,14 @@ func (a *apply) commit(ctx context.Context, b *batch) {
 	compares, ops := b.transaction()
 	resp, err := a.conn.commit(ctx, compares, ops)
 	switch {
-	case err != nil && tooLarge(err) && len(b.plans) > 1:
+	case err != nil && (tooLarge(err) || isForbidden(err)) && len(b.plans) > 1:
 		for _, p := range b.plans {
 			single := newBatch()
 			single.add(p)
 			a.commit(ctx, single)
 		}
 	case err != nil:
-		a.stopUnlessRejected(err)
+		a.stopIfGeneral(err)
 		for _, p := range b.plans {
 			a.fail(p.unit, err)
 		}
@@ -235,7 +238,7 @@ func (a *apply) commitLarge(ctx context.Context, p *plan) {
 		}
 		resp, err := a.conn.commit(ctx, compares, ops)
 		if err != nil {
-			a.stopUnlessRejected(err)
+			a.stopIfGeneral(err)
 			a.fail(p.unit, err)
 			return
 		}
@@ -254,14 +257,17 @@ func (a *apply) isStopped(ctx context.Context) bool {
 	return a.stopped || ctx.Err() != nil
 }
 
-// stopUnlessRejected prevents further transactions, because err would affect them, too. Only a rejection is specific to one transaction.
-func (a *apply) stopUnlessRejected(err error) {
-	if kind, _ := a.classify(err); kind == backend.Rejected {
-		return
-	}
+// stopIfGeneral prevents further transactions if err would affect them, too. A rejection does not, and a role can have any keys.
+func (a *apply) stopIfGeneral(err error) {
+	kind, _ := a.classify(err)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.stopped = true
+	if isForbidden(err) {
+		a.denials++
+		a.stopped = a.stopped || a.denials >= maxDenials && a.made == 0
+	} else if kind != backend.Rejected {
+		a.stopped = true
+	}
 }
 
 func (a *apply) skip(unit []backend.Change) {

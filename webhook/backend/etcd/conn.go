@@ -36,6 +36,23 @@ type dialer struct {
 type conn struct {
 	*clientv3.Client
 	timeout time.Duration
+
+	watches      atomic.Int64
+	nextProgress atomic.Pointer[time.Time] // see requestProgress
+}
+
+// progressCost is about how long etcd and the client need to tell one watch the current revision.
+const progressCost = 50 * time.Microsecond
+
+// requestProgress makes etcd send its revision to all watches, unless it is still answering the last request. If each of many zones made
+// its own request, they would get the square of their number of messages.
+func (c *conn) requestProgress(ctx context.Context) error {
+	now, due := time.Now(), c.nextProgress.Load()
+	next := now.Add(time.Duration(c.watches.Load()-1) * progressCost)
+	if due != nil && now.Before(*due) || !c.nextProgress.CompareAndSwap(due, &next) {
+		return nil
+	}
+	return c.RequestProgress(ctx)
 }
 
 // get returns the connection. Concurrent callers share one attempt, and each waits until its own context ends.
@@ -95,7 +112,7 @@ func (d *dialer) dial() (*conn, error) {
 		_ = client.Close()
 		return nil, context.Cause(d.lifetime)
 	}
-	d.conn = &conn{client, d.cfg.Timeout}
+	d.conn = &conn{Client: client, timeout: d.cfg.Timeout}
 	return d.conn, nil
 }
 

@@ -30,7 +30,7 @@ func (b *Backend) classify(err error) (backend.Kind, error) {
 		return backend.Denied, fmt.Errorf("%s does not accept the user %q with this password: %w", servers, b.cfg.Username, err)
 	case isAny(err, rpctypes.ErrUserEmpty):
 		return backend.Denied, fmt.Errorf("%s requires authentication; set username and password: %w", servers, err)
-	case isAny(err, rpctypes.ErrPermissionDenied):
+	case isForbidden(err):
 		return backend.Denied, fmt.Errorf("the user %q has no permission for the keys below the zone; "+
 			"grant a role readwrite on that prefix: %w", b.cfg.Username, err)
 	case isAny(err, rpctypes.ErrNoSpace):
@@ -62,6 +62,9 @@ func (b *Backend) whyUnreachable(servers string, err error) error {
 func loginFailed(err error) bool {
 	return isAny(err, rpctypes.ErrAuthFailed, rpctypes.ErrUserNotFound, rpctypes.ErrInvalidAuthToken)
 }
+
+// isForbidden reports whether the user's roles lack a key of the request.
+func isForbidden(err error) bool { return isAny(err, rpctypes.ErrPermissionDenied) }
 
 // isAny reports whether err is one of the known etcd errors, including errors that a client has wrapped.
 func isAny(err error, known ...error) bool {

@@ -100,7 +100,7 @@ func (z *zone) waitFor(ctx context.Context, c *conn, rev int64) error {
 			return nil
 		}
 		// Writes to other keys in etcd cause no event here, so the current revision must be requested.
-		if err := c.RequestProgress(waitCtx); err != nil && waitCtx.Err() == nil {
+		if err := c.requestProgress(waitCtx); err != nil && waitCtx.Err() == nil {
 			return err
 		}
 		select {
@@ -212,6 +212,8 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 // follow updates a replica until its watch ends. If an etcd member has lost its leader, the watch continues at another member without
 // missing events.
 func (z *zone) follow(ctx context.Context, c *conn, r *replica) {
+	c.watches.Add(1)
+	defer c.watches.Add(-1)
 	err := z.applyEvents(ctx, c, r)
 	for lacksLeader(err) && sleep.For(ctx, leaderRetryDelay) == nil {
 		err = z.applyEvents(ctx, c, r)

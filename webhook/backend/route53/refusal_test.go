@@ -42,7 +42,7 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 		"RRSet with DNS name host01007.zone.example. is not permitted in zone zone.example.",
 		"Invalid Resource Record: 'FATAL problem: ARRDATAIllegalIPv4Address (Value is not a valid IPv4 address) encountered with '192.0.2.66''",
 	} {
-		s, direct, _, _ := start(t, route53test.Options{})
+		s, direct, _, _ := startWithoutQuota(t, route53test.Options{}) // throttled requests would be counted, too
 		target, err := url.Parse(settings(s).Endpoint)
 		if err != nil {
 			t.Fatal(err)
