@@ -291,11 +291,13 @@ func (a *applyCall) remaining(units []string) []string {
 
 // fit returns how many of the pending units fit into the next request.
 func (a *applyCall) fit(units []string) int {
-	changes, growth, room := 0, 0, a.room()
+	changes, growth, values := 0, 0, 0
+	room, maxValues := a.room(), batchLimit(a.backend.config.Provider, a.stage)
 	for i, name := range units {
-		changes += len(a.pending[name].writes)
-		growth += a.pending[name].growth()
-		if i > 0 && (changes > a.backend.pace.changes || growth > room) { // the first unit is sent even if it is too large
+		u := a.pending[name]
+		changes, growth, values = changes+len(u.writes), growth+u.growth(), values+u.touchedValues()
+		isTooMuch := changes > a.backend.pace.changes || growth > room || values > maxValues
+		if i > 0 && isTooMuch { // the first unit is sent even if it is too large
 			return i
 		}
 	}

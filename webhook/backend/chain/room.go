@@ -38,16 +38,6 @@ func byStage(changes []backend.Change) (all [stages][]backend.Change) {
 	return all
 }
 
-// zoneLimits returns the numbers of records at which the zones of a provider can be full, if passing one is costly. After a rejected batch,
-// Cloudflare's provider makes one call for each change, and Cloudflare blocks a user after 1,200 calls in five minutes. The limits are
-// those of newer and older free zones, and of the paid plans (https://developers.cloudflare.com/dns/manage-dns-records/).
-func zoneLimits(provider string) []int {
-	if provider == "cloudflare" {
-		return []int{200, 1000, 3500}
-	}
-	return nil
-}
-
 // roomUpTo returns how many records a zone of this size can get before it passes one of the limits.
 func roomUpTo(limits []int, size int) int {
 	room := math.MaxInt

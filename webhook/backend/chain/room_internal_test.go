@@ -42,7 +42,8 @@ func (z *smallZone) synchronize(value string) (published map[string]string) {
 		return listing.in(testZone)
 	}
 	var changes []backend.Change
-	for i, before := 0, existing(); i < z.names; i++ {
+	before := existing()
+	for i := range z.names {
 		a, owner := address(fmt.Sprint("app", i), value), record(fmt.Sprint("a-app", i), "TXT", "owner")
 		if old := before.find(a.Key); old == nil {
 			changes = append(changes, backend.Change{New: a}, backend.Change{New: owner, Unit: a.Name})
@@ -56,7 +57,11 @@ func (z *smallZone) synchronize(value string) (published map[string]string) {
 		}
 	}
 	for _, c := range z.peer.Applied() {
-		z.operations += 1 + len(c.Create) + len(c.Delete) + 2*len(c.UpdateNew)
+		operations := len(c.Create) + len(c.Delete) + 2*len(c.UpdateNew)
+		if z.config.Provider == "cloudflare" && operations > 200 && len(c.UpdateNew) > 0 {
+			z.Errorf("a request has %d operations, which the provider would divide into deletions and creations", operations)
+		}
+		z.operations += 1 + operations
 	}
 
 	published = map[string]string{}
