@@ -156,7 +156,7 @@ podDisruptionBudget:
 networkPolicy:
   # Create a NetworkPolicy that allows only DNS queries, from everywhere, and the control channel.
   enabled: true
-  # Who may connect to the control channel, which also requires its key. Default: zonecontroller in any namespace.
+  # Who may connect to the control channel besides the servers. It also requires its key. Default: zonecontroller in any namespace.
   controlFrom: []
   # Additional ingress rules, such as for a sidecar's port.
   ingress: []

@@ -41,8 +41,10 @@ rndc.conf: |
 loaded: |
   case $(rndc -c /etc/nameserver/config/rndc.conf status) in ""|*"reconfig in progress"*) exit 1 ;; esac
 {{- if .Values.dnsServers.enabled }}
-# On a new volume, a key without its zone means that zonecontroller has rejected the key. Clients must then ask the other servers.
-# Later, such a key is the leftover of a deleted zone. A volume is new until it has passed this check for half a minute.
+{{- $name := include "nameserver.fullname" . }}
+{{- $other := printf "%s-%d.%s-servers.%s.svc.%s" $name (ternary 1 0 (eq .Values.primary "First")) $name .Release.Namespace .Values.clusterDomain }}
+# On a new volume, a key without its zone means that zonecontroller has rejected the key, if another server has the zone. Clients must
+# then ask that one. Otherwise, the key is the leftover of a deleted zone. A volume is new until it has passed for half a minute.
 signed: |
   cd /var/cache/bind || exit 1
   [ -e probe.old ] && exit
@@ -53,10 +55,15 @@ signed: |
     zone=${key#K}; zone=${zone%%.+*}
     case $zone in *[%*]*) continue ;; esac # there is no key, or its name is escaped
     for file in spokedns."$zone".*.db; do [ -e "$file" ] && continue 2; done
+    [ -e "probe.$key" ] && continue
     rndc -c /etc/nameserver/config/rndc.conf zonestatus "$zone" >/dev/null 2>&1 && continue
-    : >probe.new
-    echo "$zone has new DNSSEC keys, and is not served: see its DNSZone, or delete $PWD/K$zone.+* if the zone is gone"
-    exit 1
+    true >probe.new
+    # rndc would wait for a dead node longer than the probe may take.
+    case $(rndc -k /etc/nameserver/control/key -s {{ $other }} -p 9953 zonestatus "$zone" 2>&1 & sleep 2; kill $! 2>/dev/null; wait) in
+      *"serial: "*) echo "$zone has new DNSSEC keys, and is not served: see its DNSZone"; exit 1 ;;
+      *"no matching zone"*) true >"probe.$key" ;;
+    esac
+    exit 0
   done
   echo >>probe.new || exit 0 # a server with a full volume still answers
   times=0; while read -r _; do times=$((times+1)); done <probe.new

@@ -26,6 +26,10 @@ spec:
           podSelector:
             matchLabels: {app.kubernetes.io/name: spokedns-zonecontroller}
         {{- end }}
+        # For the readiness probe of the primary.
+        - podSelector:
+            matchLabels:
+              {{- include "nameserver.selector" (list . "") | nindent 14 }}
     {{- with .Values.networkPolicy.ingress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
