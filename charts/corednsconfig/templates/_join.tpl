@@ -82,7 +82,8 @@ image:
   {{- with $.Values.global.spokednsRegistry }}
   repository: {{ print (trimSuffix "/" .) "/webhook" | quote }}
   {{- end }}
-  tag: {{ $.Values.image.tag | default $.Chart.AppVersion | quote }}
+  {{- /* A digest in the tag is that of corednsconfig's image. */}}
+  tag: {{ $.Values.image.tag | default "" | toString | splitList "@" | first | default $.Chart.AppVersion | quote }}
 {{- with include "corednsconfig.pullSecrets" $ | fromJsonArray }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}

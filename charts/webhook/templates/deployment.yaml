@@ -102,7 +102,7 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
-            - {name: TAG_OF_EXTERNAL_DNS, value: {{ .Values.externalDNS.image.tag | toString | quote }}} # for plan and takeover
+            - {name: TAG_OF_EXTERNAL_DNS, value: {{ .Values.externalDNS.image.tag | toString | splitList "@" | first | quote }}} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: {{ include "webhook.furtherFlags" . | quote }}}
             - {name: STARTUP_CHECKSUM, value: {{ include "webhook.startup" . | quote }}}
             - {name: STATE_LEASE, value: {{ include "webhook.fullname" . | quote }}}
