@@ -215,7 +215,7 @@ podSecurityContext:
   runAsGroup: 65532
   fsGroup: 65532
 
-# PriorityClass of the pods.
+# PriorityClass of the pods. For a system class, the chart creates the ResourceQuota that GKE requires.
 priorityClassName: ""
 
 podDisruptionBudget:

@@ -143,7 +143,7 @@ podSecurityContext:
   runAsUser: 65532
   runAsGroup: 65532
 
-# PriorityClass of the pods.
+# PriorityClass of the pods. For a system class, the chart creates the ResourceQuota that GKE requires.
 priorityClassName: ""
 
 # Node selector of the pods.

@@ -137,7 +137,7 @@ podSecurityContext:
   runAsGroup: 65532
   fsGroup: 65532
 
-# PriorityClass of the pods.
+# PriorityClass of the pods. For a system class, the chart creates the ResourceQuota that GKE requires.
 priorityClassName: ""
 
 # Node selector of the pods.

@@ -275,7 +275,7 @@ extraVolumeMounts: []
 # Additional containers, such as another webhook for backend chain.
 extraContainers: []
 
-# PriorityClass of the pods.
+# PriorityClass of the pods. For a system class, the chart creates the ResourceQuota that GKE requires.
 priorityClassName: ""
 
 # Seconds in which a stopping pod must finish.

@@ -52,7 +52,7 @@ spec:
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.priorityClassName }}
+      {{- with include "central.hookPriority" .Values.priorityClassName }}
       priorityClassName: {{ . | toYaml }}
       {{- end }}
       containers:

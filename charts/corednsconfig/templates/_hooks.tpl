@@ -29,3 +29,9 @@ command prints the log. Flux crashes if a hook asks for that (fluxcd/helm-contro
 {{- dict "annotations" dict "keptFor" (mul 4 86400) | toJson -}}
 {{- end -}}
 {{- end }}
+
+{{- /* The priority class of a hook that can run without the release's objects, given that of the other pods. A system class needs the
+release's ResourceQuota. */ -}}
+{{- define "corednsconfig.hookPriority" -}}
+{{- if and . (not (hasPrefix "system-" .)) -}}{{ . }}{{- end -}}
+{{- end }}

@@ -34,3 +34,23 @@ Mirrors and make deploy add a suffix to the tag. */ -}}
 {{- $tag := (last .).tag | default "" | toString -}}
 {{- if or (regexMatch (printf "^v?%s($|[-_@])" (regexQuoteMeta $version)) $tag) (not (or $tag (last .).digest)) -}}true{{- end -}}
 {{- end }}
+
+{{- /* GKE only admits pods of a system priority class beside a quota for that class. This one limits nothing. The arguments are the chart's
+context and its labels. */ -}}
+{{- define "ipcontroller.priorityQuota" -}}
+{{- $ := first . -}}
+{{- if hasPrefix "system-" (toString $.Values.priorityClassName) -}}
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: {{ include "ipcontroller.fullname" $ }}
+  namespace: {{ $.Release.Namespace | toYaml }}
+  labels:
+    {{- last . | nindent 4 }}
+spec:
+  hard: {pods: 1G}
+  scopeSelector:
+    matchExpressions:
+      - {scopeName: PriorityClass, operator: In, values: [{{ $.Values.priorityClassName | quote }}]}
+{{- end -}}
+{{- end }}

@@ -132,7 +132,7 @@ spec:
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.priorityClassName }}
+      {{- with include "webhook.hookPriority" .Values.priorityClassName }}
       priorityClassName: {{ . | toYaml }}
       {{- end }}
       containers:

@@ -126,7 +126,10 @@ spec:
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $account | quote }}
-      {{- pick .pod.spec "enableServiceLinks" "securityContext" "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" | toYaml | nindent 6 }}
+      {{- pick .pod.spec "enableServiceLinks" "securityContext" "imagePullSecrets" "nodeSelector" "tolerations" | toYaml | nindent 6 }}
+      {{- with include "zonecontroller.hookPriority" .pod.spec.priorityClassName }}
+      priorityClassName: {{ . | toYaml }}
+      {{- end }}
       containers:
         - {{ pick $controller "name" "image" "imagePullPolicy" "securityContext" "resources" | toYaml | nindent 10 | trim }}
           args: {{ toJson $args }}

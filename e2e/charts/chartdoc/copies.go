@@ -18,7 +18,7 @@ func sharedTemplates() []sharedTemplate {
 	return []sharedTemplate{
 		{"_pod.tpl", "webhook", []string{"central-dns", "corednsconfig", "ipcontroller", "nameserver", "zonecontroller"}},
 		{"_dnsservice.tpl", "webhook", []string{"central-dns", "nameserver"}},
-		{"_hooks.tpl", "webhook", []string{"central-dns", "corednsconfig"}},
+		{"_hooks.tpl", "webhook", []string{"central-dns", "corednsconfig", "nameserver", "spokedns", "zonecontroller"}},
 		{"_removal.tpl", "zonecontroller", []string{"corednsconfig", "spokedns"}},
 	}
 }

@@ -1,7 +1,7 @@
 # The webhook has a high pod priority, and a stricter limit on deletions.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [../../base, ../../ipcontroller] # remove ipcontroller if your public address is static
+resources: [../../base, ../../ipcontroller, quota.yaml] # remove ipcontroller if your public address is static
 images:
   - {name: spokedns/webhook, newName: registry.example.org/spokedns/webhook, newTag: 0.9.0}
   - {name: spokedns/ipcontroller, newName: registry.example.org/spokedns/ipcontroller, newTag: 0.9.0}

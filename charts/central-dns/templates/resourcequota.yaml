@@ -1,0 +1,1 @@
+{{ include "central.priorityQuota" (list . (include "central.labels" (list . "quota"))) }}

@@ -1,0 +1,1 @@
+{{ include "corednsconfig.priorityQuota" (list . (include "corednsconfig.labels" .)) }}

@@ -1,0 +1,1 @@
+{{ include "ipcontroller.priorityQuota" (list . (include "ipcontroller.labels" .)) }}

@@ -1,0 +1,1 @@
+{{ include "nameserver.priorityQuota" (list . (include "nameserver.labels" (list . ""))) }}

@@ -1,0 +1,4 @@
+{{- include "webhook.expand" . -}}
+{{- if not .Values.companionOnly }}
+{{ include "webhook.priorityQuota" (list . (include "webhook.labels" .)) }}
+{{- end }}

@@ -1,0 +1,1 @@
+{{ include "zonecontroller.priorityQuota" (list . (include "zonecontroller.labels" .)) }}
