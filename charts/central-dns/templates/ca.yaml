@@ -88,4 +88,7 @@ spec:
             {{- include "central.securityContext" . | nindent 12 }}
           resources:
             {{- toYaml .Values.setup.resources | nindent 12 }}
+{{- if .Values.networkPolicy.enabled }}
+{{- include "central.jobPolicy" (dict "metadata" $metadata "pods" (include "central.selector" $who | fromYaml) "hooks" (get $hook "helm.sh/hook")) }}
+{{- end }}
 {{- end }}

@@ -31,6 +31,10 @@ spec:
     spec:
       restartPolicy: OnFailure
       {{- include "central.setupPod" (list .) | nindent 6 }}
+{{- if .Values.networkPolicy.enabled }}
+{{- $metadata := dict "name" (print $name "-setup") "namespace" .Release.Namespace "labels" (include "central.labels" $who | fromYaml) }}
+{{- include "central.jobPolicy" (dict "metadata" $metadata "pods" (include "central.selector" $who | fromYaml) "hooks" "post-install,post-upgrade") }}
+{{- end }}
 ---
 {{- $who = list . "watch" }}
 # An etcd that has lost its data has no users, and lets each cluster write all names. This repeats the setup.

@@ -9,6 +9,7 @@ old to run without names.
 {{- $name := $deployment.metadata.name }}
 {{- $job := dict "root" . "program" "corednsconfig" "name" $name "pod" $deployment.spec.template "names" $names "patience" .Values.removal.patience }}
 {{- $_ := set (set $job "createsRoles" .Values.rbac.create) "createsAccount" .Values.serviceAccount.create }}
+{{- $_ := set $job "createsPolicy" .Values.networkPolicy.enabled }}
 {{- /* Helm's command only uninstalls by itself after a failed installation. Flux can also do so after a failed upgrade. */ -}}
 {{- if not (and .Release.IsUpgrade (include "corednsconfig.isHelmCommand" .) (lookup "apps/v1" "Deployment" .Release.Namespace $name)) }}
 {{- $id := randAlphaNum 16 }}

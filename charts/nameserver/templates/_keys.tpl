@@ -54,6 +54,10 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Namespace | toYaml }}}
+{{- if $.Values.networkPolicy.enabled }}
+{{- $pods := pick (fromYaml $pod).metadata.labels "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+{{- include "nameserver.jobPolicy" (dict "metadata" $metadata "pods" $pods) }}
+{{- end }}
 ---
 # The name has a hash, because the pod of a Job is immutable. The Job is kept, because GitOps would create it again.
 apiVersion: batch/v1

@@ -8,6 +8,7 @@ zonecontroller: make generate copies it to the charts corednsconfig and spokedns
   pod             the template of its pods, from which the Job gets its image and its settings
   createsRoles    its value rbac.create
   createsAccount  its value serviceAccount.create
+  createsPolicy   its value networkPolicy.enabled
   hooks           when the Job runs
   env             further variables
   names           for corednsconfig, the DNSForwardings to delete
@@ -109,6 +110,10 @@ subjects:
   - {kind: ServiceAccount, name: {{ $account | quote }}, namespace: {{ $namespace | quote }}}
 {{- end }}
 {{- end }}
+{{- $pods := dict "app.kubernetes.io/name" (print .program "-removal") "app.kubernetes.io/instance" .root.Release.Name }}
+{{- if .createsPolicy }}
+{{- include "spokedns.jobPolicy" (dict "metadata" $metadata "pods" $pods "hooks" .hooks) }}
+{{- end }}
 {{- $_ := set $hook "helm.sh/hook-weight" "10" }}
 ---
 apiVersion: batch/v1
@@ -121,8 +126,7 @@ spec:
       # With a sidecar, the Job would not complete.
       annotations: {sidecar.istio.io/inject: "false", linkerd.io/inject: disabled}
       labels:
-        {{- $own := dict "app.kubernetes.io/name" (print .program "-removal") "sidecar.istio.io/inject" "false" }}
-        {{- toYaml (merge $own (omit .pod.metadata.labels "pod-template-hash")) | nindent 8 }}
+        {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") $pods (omit .pod.metadata.labels "pod-template-hash")) | nindent 8 }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $account | quote }}

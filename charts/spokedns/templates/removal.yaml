@@ -9,6 +9,7 @@ If the pods cannot start, the Job could not either, and would fail the upgrade.
 {{- if and $.Release.IsUpgrade $hasCRD (not (get $.Values.install $program)) (dig "removal" "enabled" true $values) }}
 {{- $job := dict "root" $ "program" $program "hooks" "pre-upgrade" "names" list "patience" (dig "removal" "patience" "10m" $values) }}
 {{- $_ := set (set $job "createsRoles" (dig "rbac" "create" true $values)) "createsAccount" (dig "serviceAccount" "create" true $values) }}
+{{- $_ := set $job "createsPolicy" (dig "networkPolicy" "enabled" true $values) }}
 {{- $isStopped := false }}
 {{- range $kind := list "Deployment" "ReplicaSet" }}
 {{- range (lookup "apps/v1" $kind $.Release.Namespace "").items }}

@@ -500,3 +500,13 @@ may write. Always empty in "helm template". */ -}}
 {{- if not $elects -}}true{{- end -}}
 {{- end -}}
 {{- end }}
+
+{{- /* The NetworkPolicy of a hook, with the egress rules of the webhook: include "webhook.checkPolicy" (list . NAME HOOKS). */ -}}
+{{- define "webhook.checkPolicy" -}}
+{{- $ := first . -}}
+{{- if $.Values.networkPolicy.enabled -}}
+{{- $own := include (print $.Template.BasePath "/networkpolicy.yaml") $ | fromYaml -}}
+{{- $pods := dict "app.kubernetes.io/name" "spokedns-webhook-check" "app.kubernetes.io/instance" $.Release.Name -}}
+{{- include "webhook.jobPolicy" (dict "metadata" (set $own.metadata "name" (index . 1)) "pods" $pods "hooks" (last .) "egress" $own.spec.egress) -}}
+{{- end -}}
+{{- end }}

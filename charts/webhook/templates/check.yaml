@@ -93,6 +93,7 @@ data:
 {{- range $job := $jobs }}
 {{- $asksPod := eq $job.mode "installed" }}
 {{- with $ }}
+{{- include "webhook.checkPolicy" (list . $job.name $job.hook) }}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -41,4 +41,6 @@ metadata:
     {{- toYaml (merge (dict "sidecar.istio.io/inject" "false" "linkerd.io/inject" "disabled") $template.metadata.annotations) | nindent 4 }}
 spec:
   {{- toYaml $pod | nindent 2 }}
+{{- /* It has the name of the pod, because Helm 3 reads the log of a pod for each test hook. */}}
+{{- include "webhook.checkPolicy" (list . (print (include "webhook.fullname" .) "-test") "test") }}
 {{- end }}

@@ -35,3 +35,28 @@ release's ResourceQuota. */ -}}
 {{- define "zonecontroller.hookPriority" -}}
 {{- if and . (not (hasPrefix "system-" .)) -}}{{ . }}{{- end -}}
 {{- end }}
+
+{{- /*
+The NetworkPolicy with which a Job works in a namespace that denies all traffic by default. It takes a dictionary:
+
+  metadata  of the policy: its name, namespace and labels
+  pods      the labels of the Job's pods
+  hooks     when the Job runs, if it is a hook. The policy only exists meanwhile.
+  egress    the rules. By default, they allow everything, because the addresses and ports of the API server and of DNS are unknown.
+*/ -}}
+{{- define "zonecontroller.jobPolicy" -}}
+{{- $metadata := pick .metadata "name" "namespace" "labels" -}}
+{{- with .hooks -}}
+{{- $_ := set $metadata "annotations" (dict "helm.sh/hook" . "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") -}}
+{{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{ toJson .pods }}
+  policyTypes: [Egress]
+  egress: {{ toJson (.egress | default (list dict)) }}
+{{- end }}
