@@ -219,8 +219,10 @@ podSecurityContext:
 priorityClassName: ""
 
 podDisruptionBudget:
-  # Let node drains stop only one CoreDNS and one etcd pod at a time. For etcd, kubectl drain needs --delete-emptydir-data.
+  # Let node drains stop only one CoreDNS and one etcd pod at a time.
   enabled: true
+  # Create it in a cluster with one node, too, which then cannot be drained (docs/production.md).
+  onSingleNode: false
 
 networkPolicy:
   # Create NetworkPolicies that allow only DNS queries, etcd's clients and members, metrics and probes.

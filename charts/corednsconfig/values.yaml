@@ -157,7 +157,7 @@ affinity: {}
 
 podDisruptionBudget:
   # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
-  enabled: true
+  enabled: false
 
 networkPolicy:
   # Create a NetworkPolicy that exposes only metrics and probes.

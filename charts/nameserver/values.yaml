@@ -152,6 +152,8 @@ affinity: {}
 podDisruptionBudget:
   # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
   enabled: true
+  # Create it in a cluster with one node, too, which then cannot be drained (docs/production.md).
+  onSingleNode: false
 
 networkPolicy:
   # Create a NetworkPolicy that allows only DNS queries, from everywhere, and the control channel.

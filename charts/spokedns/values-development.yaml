@@ -13,15 +13,12 @@ webhook:
 ipcontroller:
   replicas: 1
   logLevel: debug
-  podDisruptionBudget: {enabled: false}
 corednsconfig:
   replicas: 1
   logLevel: debug
-  podDisruptionBudget: {enabled: false}
 zonecontroller:
   replicas: 1
   logLevel: debug
-  podDisruptionBudget: {enabled: false}
 centralDNS:
   coredns: {replicas: 1}
   etcd:

@@ -10,6 +10,7 @@ webhook:
     names: {knownClasses: true}
   externalDNS: {logFormat: json}
   priorityClassName: system-cluster-critical
+  podDisruptionBudget: {enabled: true}
   replicas: 2
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}], egress: {enabled: true}}
   serviceMonitor: {enabled: true}
@@ -19,6 +20,7 @@ ipcontroller:
   replicas: 3
   logFormat: json
   priorityClassName: system-cluster-critical
+  podDisruptionBudget: {enabled: true}
   networkPolicy: {from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}], egress: {enabled: true}}
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
@@ -26,6 +28,7 @@ ipcontroller:
 corednsconfig:
   logFormat: json
   priorityClassName: system-cluster-critical
+  podDisruptionBudget: {enabled: true}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
@@ -33,6 +36,7 @@ corednsconfig:
 zonecontroller:
   logFormat: json
   priorityClassName: system-cluster-critical
+  podDisruptionBudget: {enabled: true}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
@@ -40,9 +44,10 @@ zonecontroller:
 centralDNS:
   coredns: {replicas: 3}
   priorityClassName: system-cluster-critical
+  podDisruptionBudget: {onSingleNode: true}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
   dashboard: {enabled: true}
-publicDNS: {priorityClassName: system-cluster-critical}
-internalDNS: {priorityClassName: system-cluster-critical}
+publicDNS: {priorityClassName: system-cluster-critical, podDisruptionBudget: {onSingleNode: true}}
+internalDNS: {priorityClassName: system-cluster-critical, podDisruptionBudget: {onSingleNode: true}}

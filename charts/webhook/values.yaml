@@ -291,7 +291,7 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget for a single replica, too. It does not block node drains.
+  # Create a PodDisruptionBudget for a single replica and in a cluster with one node, too (docs/production.md).
   enabled: false
 
 networkPolicy:

@@ -113,7 +113,7 @@ affinity: {}
 
 podDisruptionBudget:
   # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
-  enabled: true
+  enabled: false
 
 networkPolicy:
   # Create a NetworkPolicy that exposes only metrics, probes and zone transfers.

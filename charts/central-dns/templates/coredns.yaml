@@ -136,7 +136,7 @@ spec:
     {{- include "central.secondSelector" $who | nindent 4 }}
   ports:
     - {name: metrics, port: 9153, targetPort: metrics, protocol: TCP}
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "central.hasSingleNode" .))) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

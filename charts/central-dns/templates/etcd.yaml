@@ -31,7 +31,7 @@ spec:
         {{- include "central.podLabels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: etcd
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: program
+        {{- include "central.evictable" (list dict "program") | nindent 8 }}
         {{- include "central.trustAnnotation" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
@@ -216,7 +216,7 @@ spec:
     {{- include "central.secondSelector" $who | nindent 4 }}
   ports:
     - {name: client, port: 2379, targetPort: client, protocol: TCP}
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "central.hasSingleNode" .))) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -227,6 +227,7 @@ metadata:
     {{- include "central.labels" $who | nindent 4 }}
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       {{- include "central.selector" $who | nindent 6 }}

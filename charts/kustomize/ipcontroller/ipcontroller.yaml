@@ -25,24 +25,6 @@ spec:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: spokedns-ipcontroller
-  namespace: dns
-  labels:
-    app.kubernetes.io/name: spokedns-ipcontroller
-    app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
-    app.kubernetes.io/part-of: spokedns
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: spokedns-ipcontroller
-      app.kubernetes.io/instance: spokedns
----
 apiVersion: v1
 kind: ServiceAccount
 metadata:

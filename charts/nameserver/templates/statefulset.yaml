@@ -24,9 +24,7 @@ spec:
       annotations:
         # Changed files are read by new pods.
         checksum/config: {{ include "nameserver.files" $ | sha256sum }}
-        {{- with $.Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "nameserver.evictable" (list $.Values.podAnnotations "run") | nindent 8 }}
       labels:
         {{- include "nameserver.selector" $who | nindent 8 }}
         {{- include "nameserver.podLabels" $ | nindent 8 }}
@@ -128,7 +126,7 @@ spec:
       spec:
         {{- include "nameserver.storage" (list $ .name) | nindent 8 }}
 {{- end }}
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "nameserver.hasSingleNode" .))) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

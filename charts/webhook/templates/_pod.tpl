@@ -54,3 +54,19 @@ spec:
       - {scopeName: PriorityClass, operator: In, values: [{{ $.Values.priorityClassName | quote }}]}
 {{- end -}}
 {{- end }}
+
+{{- /* Annotations, plus the one with which the cluster autoscaler removes a node despite an emptyDir. The arguments are the annotations and
+the name of that volume. */ -}}
+{{- define "webhook.evictable" -}}
+{{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" -}}
+{{- $annotations := merge (dict) (first . | default dict) -}}
+{{- toYaml (set $annotations $key (list (get $annotations $key) (last .) | compact | join ",")) -}}
+{{- end }}
+
+{{- /* "true" if the cluster is known to have one node, which a PodDisruptionBudget would keep from being drained. EKS and GKE add a node
+instead. Helm fails if it may not list nodes, so a chart that is installed alone, as by a tenant or by corednsconfig, does not try. */ -}}
+{{- define "webhook.hasSingleNode" -}}
+{{- if and (contains "spokedns/charts/" .Template.BasePath) (not (regexMatch "eks|gke" .Capabilities.KubeVersion.Version)) -}}
+{{- if eq (len ((lookup "v1" "Node" "" "").items | default list)) 1 -}}true{{- end -}}
+{{- end -}}
+{{- end }}

@@ -55,9 +55,9 @@ spec:
         {{- end }}
         {{- if .coreDNS }}
         checksum/corefile: {{ include "webhook.corefile" . | sha256sum | trunc 16 | quote }}
-        {{- end }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "webhook.evictable" (list .Values.podAnnotations "coredns-zones") | nindent 8 }}
+        {{- else if .Values.podAnnotations }}
+        {{- toYaml .Values.podAnnotations | nindent 8 }}
         {{- end }}
     spec:
       serviceAccountName: {{ include "webhook.serviceAccountName" . }}

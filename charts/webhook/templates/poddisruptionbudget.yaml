@@ -1,5 +1,10 @@
 {{- include "webhook.expand" . -}}
-{{- if and (or .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1)) (not .Values.companionOnly) }}
+{{- $isWanted := .Values.podDisruptionBudget.enabled }}
+{{- if and (not $isWanted) (gt (int .Values.replicas) 1) }}
+{{- /* Without cluster roles, the release may be that of a tenant, who may not list nodes. */}}
+{{- $isWanted = or (not .Values.rbac.create) .Values.externalDNS.namespace (not (include "webhook.hasSingleNode" .)) }}
+{{- end }}
+{{- if and $isWanted (not .Values.companionOnly) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
