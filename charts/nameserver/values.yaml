@@ -64,6 +64,10 @@ control:
   # Default: never.
   rotateAfter: ""
 
+check:
+  # Start BIND with the new image and settings in a Job, before an installation or upgrade changes a server.
+  enabled: true
+
 kubectl:
   image:
     # Image of the Job that creates keys with helm template and Argo CD.
