@@ -3,6 +3,10 @@ package controller
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
@@ -40,6 +44,37 @@ func isAttempted(status *v1alpha1.ClusterStatus) bool {
 func (fwd *forwarding) hasFailed(status *v1alpha1.ClusterStatus) bool {
 	u := status.Unwritten
 	return u != nil && u.Failures > 0 && u.Revision == fwd.newest.Name && !fwd.planning()
+}
+
+// patientAttempts is how often a cluster is asked before a refusal that can end by itself counts as final. The last of these attempts
+// begins after three and a half minutes at the earliest. The one before can precede the central DNS's reload.
+const patientAttempts = 4
+
+// isRefusalFinal reports whether a cluster has refused the newest revision, and will probably do so until a user acts. The attempts go on.
+func (fwd *forwarding) isRefusalFinal(status *v1alpha1.ClusterStatus) bool {
+	if status.State != v1alpha1.StateRefused || status.LeavingSince != nil || !fwd.hasFailed(status) {
+		return false
+	}
+	validated := meta.FindStatusCondition(status.Conditions, rollout.Validated)
+	switch {
+	case status.Unwritten.Failures >= patientAttempts:
+		return true
+	case validated == nil || validated.Status != metav1.ConditionFalse || validated.Reason == "Untested": // the cluster has a problem
+		return false
+	case validated.Reason == "LoadGate":
+		// The release of the DNSForwarding can also bring the central DNS, or give it a zone, which it needs some time to load.
+		former := allUpstreamsOf(fwd.revisions[status.Unwritten.Previous])
+		return former.Len() > 0 && !former.IsSuperset(allUpstreamsOf(fwd.newest))
+	}
+	return true
+}
+
+func allUpstreamsOf(r v1alpha1.Revision) sets.Set[string] {
+	all := sets.New[string]()
+	for _, rule := range r.Rules {
+		all.Insert(rule.Upstreams...)
+	}
+	return all
 }
 
 // isTakenBack reports whether a cluster has returned from the newest revision to its previous one.

@@ -286,7 +286,9 @@ func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollou
 	defer endCall()
 	behavior, existing := w.snapshot(s)
 	if w.gateRefuses(existing, wish) {
-		return report(whenRefused(), "the upstreams do not answer the forwarded zones"), nil
+		refusal := report(whenRefused(), "the upstreams do not answer the forwarded zones")
+		meta.FindStatusCondition(refusal.Conditions, rollout.Validated).Reason = "LoadGate"
+		return refusal, nil
 	}
 	switch behavior {
 	case "unsupported":

@@ -138,3 +138,40 @@ func TestAnEditReachesAllClustersBesideARemoval(t *testing.T) {
 		}
 	})
 }
+
+// A release can add a zone to the central DNS and to the rules at once, so that refusal must not fail it.
+func TestARefusalStallsUnlessItCanEndByItself(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit   func(*v1alpha1.DNSForwardingSpec)
+		atOnce bool
+	}{
+		"another upstream": {atOnce: true, edit: func(s *v1alpha1.DNSForwardingSpec) { s.Rules[0].Upstreams[0] = "10.9.9.9" }},
+		"a further zone":   {edit: func(s *v1alpha1.DNSForwardingSpec) { s.Rules[0].Zones = append(s.Rules[0].Zones, "new.example") }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newEditedFleet(t)
+				w.hasGate = true
+				expectStalled := func(after time.Duration, want bool) {
+					t.Helper()
+					w.watch(after)
+					if got := w.store.all()[0].Status.Conditions; meta.IsStatusConditionTrue(got, v1alpha1.Stalled) != want {
+						t.Errorf("got %v, want Stalled %t", got, want)
+					}
+				}
+				working := forwarding("", "fleet.example").Spec
+				w.edit(specs{"a": working})
+				edited := working.DeepCopy()
+				c.edit(edited)
+				w.store.sync(specs{"a": *edited})
+				w.wake()
+				expectStalled(20*time.Second, c.atOnce)
+				expectStalled(3*time.Minute, c.atOnce)
+				expectStalled(3*time.Minute, true)
+				w.store.sync(specs{"a": working})
+				w.wake()
+				expectStalled(time.Second, false)
+			})
+		})
+	}
+}

@@ -145,9 +145,11 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 	}
 }
 
-// setStalled sets the condition Stalled if the spec is invalid, the rollout is halted, or clusters are kept unchanged.
+// setStalled sets the condition Stalled if the spec is invalid or refused, the rollout is halted, or clusters are kept unchanged.
+// The condition Ready must be set before.
 func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
 	whyKept := fwd.whyKept()
+	ready := meta.FindStatusCondition(out.Conditions, v1alpha1.Ready)
 	whyStalled := fwd.specError
 	if fwd.stage == v1alpha1.StageHalted {
 		whyStalled = fwd.whyRolledBack()
@@ -157,6 +159,8 @@ func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
 		fwd.setTrue(out, v1alpha1.Stalled, string(fwd.stage), whyStalled)
 	case whyKept != "" && !fwd.deleting():
 		fwd.setTrue(out, v1alpha1.Stalled, noMatch, whyKept)
+	case ready.Reason == string(failures) && slices.ContainsFunc(fwd.clusterStatuses(), fwd.isRefusalFinal):
+		fwd.setTrue(out, v1alpha1.Stalled, string(v1alpha1.StateRefused), ready.Message)
 	default:
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.Stalled)
 	}

@@ -244,7 +244,7 @@ const (
 	Ready = "Ready"
 	// Halted is True when a rollback has stopped the rollout.
 	Halted = "Halted"
-	// Stalled is True if the rollout cannot continue until a user changes the object, and absent otherwise. Tools that
+	// Stalled is True if the rollout cannot continue until a user acts, and absent otherwise. Tools that
 	// wait for Ready with kstatus, such as Helm, then stop waiting.
 	Stalled = "Stalled"
 )

@@ -119,6 +119,16 @@ func (j *journey) fail(step string, timeout time.Duration, text string, set ...s
 	j.Logf("%s has failed: %.300s", step, err)
 }
 
+// refuse is like fail, but the tool must not wait for its timeout.
+func (j *journey) refuse(step, text string, set ...string) {
+	j.Helper()
+	err := j.tool.apply(j.Context(), 2*failingAfter, slices.Concat(j.values, set))
+	if err == nil || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), context.DeadlineExceeded.Error()) {
+		j.Fatalf("%s: got %v, want an error about %s before the timeout", step, err, text)
+	}
+	j.Logf("%s was refused: %.300s", step, err)
+}
+
 // remove expects that the release is removed completely.
 func (j *journey) remove() {
 	j.Helper()

@@ -41,7 +41,7 @@ func (j *journey) landscape() {
 	}
 	j.apply("the change", changed)
 	j.values = append(j.values, changed)
-	j.fail("the bad change", 2*failingAfter, "DNSForwarding",
+	j.refuse("the bad change", "DNSForwarding",
 		`corednsconfig.joinForwarding.rules=[{"zones":["openmcp.cluster"],"upstreams":["192.0.2.99"]}]`)
 	j.apply("the revert")
 	if events, err := j.Kubectl(j.Context(), "get", "events", "--field-selector=reason=ChangeFailed"); !strings.Contains(events, "platform") {

@@ -46,6 +46,17 @@ func (j *journey) zonesAsObjects() {
 	}
 	expectAll()
 
+	servers := func() string {
+		return j.kubectl("get", "pods", "dns-public-dns-0", "dns-public-dns-1", "--output=jsonpath={.items[*].metadata.uid}")
+	}
+	firstServers := servers()
+	j.refuse("the wrong option", "dns-public-dns-check", `publicDNS.options="no-such-option yes;"`)
+	j.fail("the server without a node", failingAfter/4, "dns-public-dns-check", `publicDNS.nodeSelector={"no":"node"}`)
+	j.apply("the revert of the servers")
+	if servers() != firstServers {
+		j.Error("a server was stopped for one that cannot start")
+	}
+
 	j.must(j.tool.forget(j.Context()))
 	j.fail("the failed restore", failingAfter, "", broken)
 	j.apply("the restore")
