@@ -291,6 +291,7 @@ func (r *reconciliation) setFalse(status *v1alpha1.DNSZoneStatus, kind, reason, 
 	setCondition(&status.Conditions, r.zone.Generation, r.now, kind, readiness{ready: false, reason: reason, message: message})
 }
 
+// setCondition sets a condition of any kind of object. Stalled follows from Ready, and from Accepted, which must be set before.
 func setCondition(conditions *[]metav1.Condition, generation int64, now time.Time, kind string, outcome readiness) {
 	c := metav1.Condition{
 		Type: kind, Status: metav1.ConditionFalse, ObservedGeneration: generation,
@@ -300,6 +301,26 @@ func setCondition(conditions *[]metav1.Condition, generation int64, now time.Tim
 		c.Status = metav1.ConditionTrue
 	}
 	meta.SetStatusCondition(conditions, c)
+	if kind != v1alpha1.Ready {
+		return
+	}
+
+	if c.Reason == ReasonNotAccepted {
+		c.Reason = meta.FindStatusCondition(*conditions, v1alpha1.Accepted).Reason
+	}
+	if isFinal(c.Reason) {
+		c.Type, c.Status = v1alpha1.Stalled, metav1.ConditionTrue
+		meta.SetStatusCondition(conditions, c)
+	} else {
+		meta.RemoveStatusCondition(conditions, v1alpha1.Stalled)
+	}
+}
+
+// isFinal reports whether an object must be edited. With other reasons, a further object of the same release may be about to arrive.
+func isFinal(reason string) bool {
+	return slices.Contains([]string{
+		v1alpha1.ReasonInvalid, v1alpha1.ReasonOutsideZone, v1alpha1.ReasonZonesOwn, ReasonInvalidSelector, ReasonInvalidServer,
+	}, reason)
 }
 
 // incomplete reports whether there are problems that another attempt may solve.

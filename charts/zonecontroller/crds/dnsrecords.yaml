@@ -277,7 +277,7 @@ spec:
               until the first reconciliation.
             properties:
               conditions:
-                description: 'Conditions: Ready.'
+                description: 'Conditions: Ready, and Stalled if the spec is invalid.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -321,8 +321,8 @@ spec:
                   controller's, in whole seconds. Differences below 2 s are omitted.
                 type: string
               conditions:
-                description: 'Conditions: Ready, Reachable, Controlled, and KeyCurrent
-                  if rotateAfter is set.'
+                description: 'Conditions: Ready, Reachable, Controlled, KeyCurrent
+                  if rotateAfter is set, and Stalled if the spec is invalid.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

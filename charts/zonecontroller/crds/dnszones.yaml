@@ -694,7 +694,7 @@ spec:
             properties:
               conditions:
                 description: 'Conditions: Ready, Accepted and Degraded, with the most
-                  relevant first.'
+                  relevant first. Stalled is added if the spec is invalid.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

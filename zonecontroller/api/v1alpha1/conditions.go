@@ -9,6 +9,9 @@ const (
 	Accepted = "Accepted"
 	// Degraded is True for a DNSZone that is served but has problems, for example on one of its servers.
 	Degraded = "Degraded"
+	// Stalled is True for an object whose spec must be corrected, and absent otherwise. Tools that wait for Ready with kstatus, such as
+	// Helm, then stop waiting.
+	Stalled = "Stalled"
 	// Reachable is True for a DNSServer that responds to queries.
 	Reachable = "Reachable"
 	// Controlled is True for a DNSServer on which the controller can create zones.

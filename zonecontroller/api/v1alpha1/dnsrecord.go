@@ -110,7 +110,7 @@ type DNSRecordStatus struct {
 	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions: Ready.
+	// Conditions: Ready, and Stalled if the spec is invalid.
 	//
 	// +optional
 	// +listType=map

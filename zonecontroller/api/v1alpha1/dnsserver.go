@@ -194,7 +194,7 @@ type DNSServerStatus struct {
 	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions: Ready, Reachable, Controlled, and KeyCurrent if rotateAfter is set.
+	// Conditions: Ready, Reachable, Controlled, KeyCurrent if rotateAfter is set, and Stalled if the spec is invalid.
 	//
 	// +optional
 	// +listType=map

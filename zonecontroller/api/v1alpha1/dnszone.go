@@ -321,7 +321,7 @@ type DNSZoneStatus struct {
 	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions: Ready, Accepted and Degraded, with the most relevant first.
+	// Conditions: Ready, Accepted and Degraded, with the most relevant first. Stalled is added if the spec is invalid.
 	//
 	// +optional
 	// +listType=map
