@@ -51,6 +51,7 @@ func (p *Pod) Problems(ctx context.Context) []Problem {
 	in.checkRoles(ctx)
 	in.checkManualChanges(ctx)
 	in.checkConditions(ctx)
+	in.checkMonitoring(ctx)
 	in.checkLog(ctx)
 	if unread := slices.Compact(slices.Sorted(slices.Values(in.unread))); len(unread) > 0 {
 		in.add("release", Problem{Severity: Unchecked, Message: "these cannot be listed from this computer: " + strings.Join(unread, ", ")})

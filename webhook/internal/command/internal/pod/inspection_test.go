@@ -111,3 +111,23 @@ func TestOnlyAnOutdatedPodBlocksAStatefulSet(t *testing.T) {
 		`{metadata: {uid: b}, status: {updateRevision: new}}`: "",
 	})
 }
+
+func TestRulesThatNoPrometheusSelects(t *testing.T) {
+	namespace := metav1.ObjectMeta{Name: "dns", Labels: map[string]string{"team": "net"}}
+	rule := metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: "dns-webhook", Labels: map[string]string{"a": "b"}}}
+	// These are the defaults of kube-prometheus-stack.
+	const stack = `{metadata: {namespace: m, name: p}, spec: {ruleNamespaceSelector: {}, ruleSelector: {matchLabels: {release: kps}}}}`
+	expectTexts(t, func(servers *[]prometheus) string {
+		return fmt.Sprint(monitoringKinds()[1].ignored([]metav1.PartialObjectMetadata{rule}, *servers, namespace))
+	}, map[string]string{
+		`[]`:              "install one",
+		"[" + stack + "]": "alerts are not loaded m/p selects release=kps: set these labels in the value prometheusRule.labels",
+
+		"[" + stack + ", {spec: {ruleNamespaceSelector: {}, ruleSelector: {matchLabels: {a: b}}}}]": "",
+
+		`[{spec: {ruleNamespaceSelector: {matchLabels: {team: net}}, ruleSelector: {}}}]`: "",
+		`[{metadata: {namespace: dns}, spec: {ruleSelector: {}}}]`:                        "",
+		`[{metadata: {namespace: m}, spec: {ruleSelector: {}}}]`:                          "add the namespace dns",
+		`[{metadata: {namespace: dns}}]`:                                                  "no Prometheus selects prometheusrule/dns-webhook",
+	})
+}
