@@ -143,3 +143,11 @@ func TestARefusedNewTagIsAnError(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAllHostsOfECRAreKnown(t *testing.T) {
+	for _, host := range []string{"dkr.ecr.eu-west-1.amazonaws.com", "dkr-ecr.eu-west-1.on.aws", "dkr-ecr-fips.us-east-1.on.aws"} {
+		if advice := images.PullAdvice("123456789012." + host + "/spokedns"); !strings.Contains(advice, "ECR") {
+			t.Errorf("%s: the advice for nodes is %q", host, advice)
+		}
+	}
+}

@@ -20,7 +20,7 @@ const needsPullSecret = "global.imagePullSecrets must name a Secret in the relea
 
 func services() []service {
 	return []service{{
-		host: `\d+\.dkr\.ecr(?:-fips)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?`,
+		host: `\d+\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.(?:amazonaws\.com(?:\.cn)?|on\.aws)`,
 		push: "ECR needs a repository for each image, and a login of the last 12 hours: " +
 			"aws ecr get-login-password --region $1 | docker login --username AWS --password-stdin $0",
 		create: "aws ecr create-repository --region $1 --repository-name",
