@@ -246,7 +246,8 @@ func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
 				t.Errorf("%s has the security context %v", pod.Name, c)
 			}
 			for _, policy := range policiesOf(r, pod, networkingv1.PolicyTypeEgress) {
-				if !strings.Contains(policy.String(), "openshift-dns") {
+				allowsAll := len(policy.Spec.Egress[0].To)+len(policy.Spec.Egress[0].Ports) == 0
+				if !allowsAll && !strings.Contains(policy.String(), "openshift-dns") {
 					t.Errorf("%s cannot resolve names", pod.Name)
 				}
 			}

@@ -3,6 +3,7 @@ package charts_test
 import (
 	"path/filepath"
 	"strings"
+	"slices"
 	"testing"
 
 	networkingv1 "k8s.io/api/networking/v1"
@@ -59,7 +60,8 @@ centralDNS:
 		t.Errorf("production: every pod may reach %q", names)
 	}
 	const programs = 6 // our four, and the central CoreDNS and etcd
-	if n := len(all[networkingv1.NetworkPolicy](r, "NetworkPolicy")); n != programs {
+	isOfHook := func(p *networkingv1.NetworkPolicy) bool { return p.Annotations["helm.sh/hook"] != "" }
+	if n := len(slices.DeleteFunc(all[networkingv1.NetworkPolicy](r, "NetworkPolicy"), isOfHook)); n != programs {
 		t.Errorf("%d NetworkPolicies, want one for each program", n)
 	}
 }

@@ -91,9 +91,19 @@ func TestASingleNodeGetsNoDisruptionBudget(t *testing.T) {
 	s := startServer(t)
 	s.ensureNamespace(namespace)
 	s.applyThirdPartyCRDs()
+	// With a Secret in the namespace, the charts notice that they can read the cluster.
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "any"}}
+	if _, err := s.client.CoreV1().Secrets(namespace).Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
 	dir := chartDir(t, "spokedns")
 	budgets := func(values string) int {
-		r := render(t, dir, values, "--dry-run=server", "--kubeconfig", s.api.Kubeconfig, "--set", "webhook.replicas=2")
+		text, err := helm(t, "template", "edge", dir, "--values", values, "--set", "webhook.replicas=2",
+			"--namespace", namespace, "--dry-run=server", "--kubeconfig", s.api.Kubeconfig)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := parsed(t, text)
 		expectFit(r) // with a cluster, the charts have further hooks
 		return len(all[policyv1.PodDisruptionBudget](r, "PodDisruptionBudget"))
 	}

@@ -1,5 +1,5 @@
 {{- /* With --reuse-values, the value can be missing. */ -}}
-{{- if dig "enabled" true (.Values.check | default dict) }}
+{{- if or (not .Values.check) .Values.check.enabled }}
 {{- /*
 Starts a copy of a server without its zones, before a server is stopped. A StatefulSet never replaces a pod that does not become ready, not
 even after a revert. It would with the policy Parallel, but that cannot be set on an existing one.

@@ -507,6 +507,11 @@ may write. Always empty in "helm template". */ -}}
 {{- if $.Values.networkPolicy.enabled -}}
 {{- $own := include (print $.Template.BasePath "/networkpolicy.yaml") $ | fromYaml -}}
 {{- $pods := dict "app.kubernetes.io/name" "spokedns-webhook-check" "app.kubernetes.io/instance" $.Release.Name -}}
+{{- with $own.spec.egress -}}
+{{- /* A hook also asks a webhook that has no election. */ -}}
+{{- $ask := dict "ports" (list (dict "port" 8080 "protocol" "TCP")) "to" (list (pick $own.spec "podSelector")) -}}
+{{- $_ := set $own.spec "egress" (append . $ask | uniq) -}}
+{{- end -}}
 {{- include "webhook.jobPolicy" (dict "metadata" (set $own.metadata "name" (index . 1)) "pods" $pods "hooks" (last .) "egress" $own.spec.egress) -}}
 {{- end -}}
 {{- end }}

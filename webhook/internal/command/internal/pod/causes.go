@@ -52,7 +52,7 @@ func (in *inspection) suspectNetworkPolicies(ctx context.Context) {
 	pods := in.pods(ctx)
 	for _, policy := range inNamespace[networkingv1.NetworkPolicy](ctx, in, "/apis/networking.k8s.io/v1", "networkpolicies", "") {
 		selector, err := metav1.LabelSelectorAsSelector(&policy.Spec.PodSelector)
-		isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
+		isSelected := func(p corev1.Pod) bool { return !isJob(&p) && selector.Matches(labels.Set(p.Labels)) }
 		limitsEgress := slices.Contains(policy.Spec.PolicyTypes, networkingv1.PolicyTypeEgress)
 		isOwnIngressPolicy := policy.Labels[instanceLabel] == in.release() && !limitsEgress
 		if err == nil && !isOwnIngressPolicy && slices.ContainsFunc(pods, isSelected) {
