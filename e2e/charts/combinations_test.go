@@ -153,12 +153,12 @@ func expectConnection(r release, from, to *corev1.Pod, port int32) {
 	}
 }
 
-// allowsTCPPort reports whether a rule's ports include a port of the server, by name or by number.
+// allowsTCPPort reports whether a rule's ports include a port of the server, by name or by number. A rule without ports allows all.
 func allowsTCPPort(allowed []networkingv1.NetworkPolicyPort, server *corev1.Pod, port int32) bool {
 	if port == noSuchPort {
 		return false
 	}
-	return slices.ContainsFunc(allowed, func(p networkingv1.NetworkPolicyPort) bool {
+	return len(allowed) == 0 || slices.ContainsFunc(allowed, func(p networkingv1.NetworkPolicyPort) bool {
 		return *p.Protocol == corev1.ProtocolTCP && portOf(server, *p.Port) == port
 	})
 }
