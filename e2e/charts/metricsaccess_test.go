@@ -2,8 +2,8 @@ package charts_test
 
 import (
 	"path/filepath"
-	"strings"
 	"slices"
+	"strings"
 	"testing"
 
 	networkingv1 "k8s.io/api/networking/v1"

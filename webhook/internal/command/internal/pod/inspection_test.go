@@ -2,6 +2,9 @@ package pod
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -9,7 +12,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/listwatch"
 )
 
 // expectTexts decodes each object, and checks that its description contains a text. "" expects no description.
@@ -130,4 +136,34 @@ func TestRulesThatNoPrometheusSelects(t *testing.T) {
 		`[{metadata: {namespace: m}, spec: {ruleSelector: {}}}]`:                          "add the namespace dns",
 		`[{metadata: {namespace: dns}}]`:                                                  "no Prometheus selects prometheusrule/dns-webhook",
 	})
+}
+
+func TestMonitoringIsReadFromTheCluster(t *testing.T) {
+	const list = `{"metadata": {"resourceVersion": "1"}, "items": `
+	bodies := map[string]string{
+		"dns":             `{"metadata": {"name": "dns"}}`,
+		"servicemonitors": list + `[{"metadata": {"name": "a", "labels": {"release": "kps"}}}]}`,
+		"prometheusrules": list + `[{"metadata": {"name": "a"}}]}`,
+		"prometheuses": list + `[{"spec": {"ruleNamespaceSelector": {}, "ruleSelector": {"matchLabels": {"release": "kps"}},
+			"serviceMonitorNamespaceSelector": {}, "serviceMonitorSelector": {"matchLabels": {"release": "kps"}}}}]}`,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, exists := bodies[path.Base(r.URL.Path)]
+		if !exists {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = fmt.Fprint(w, body)
+	}))
+	defer server.Close()
+	api, err := listwatch.New(&rest.Config{Host: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := &inspection{Pod: &Pod{Namespace: "dns", api: api, replicas: []*corev1.Pod{{}}}}
+	in.checkMonitoring(t.Context())
+	if len(in.problems) != 1 || !strings.Contains(in.problems[0].Message, "prometheusrule/a") || len(in.unread) > 0 {
+		t.Errorf("got %v, and %q is unread", in.problems, in.unread)
+	}
 }
