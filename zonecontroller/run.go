@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/program/status"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/controller"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
@@ -131,9 +132,11 @@ func (c *runCommand) setup(ctx context.Context, m manager.Manager, metrics prome
 	if err != nil {
 		return err
 	}
+	var pool rfc2136.Pool
 	reconciler := controller.New(m.GetClient(), controller.Options{
 		Dial: func(n nameserver.Config) (controller.Server, error) {
 			n.Seed = contents
+			n.Pool = &pool
 			n.Timeout = c.Call
 			n.Log = log
 			s, err := nameserver.New(n)

@@ -36,6 +36,7 @@ type Config struct {
 	Control         Control
 	Timeout         time.Duration // timeout of each step, such as a command or a transfer; the default is 20 s
 	Seed            *seed.Server  // provides the initial content of zones; only needed for primaries with a Control
+	Pool            *rfc2136.Pool // has the connections of all Servers; without it, the Server has its own
 	Log             *slog.Logger  // gets warnings about zone content that the server cannot read; optional
 }
 
@@ -140,7 +141,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	dns, err := rfc2136.NewZones(rfc2136.Config{
+	dns, err := cmp.Or(cfg.Pool, new(rfc2136.Pool)).NewZones(rfc2136.Config{
 		Servers: []string{cfg.Address},
 		TSIG:    rfc2136.TSIG{Name: cfg.TSIG.Name, Algorithm: cfg.TSIG.Algorithm, Secret: cfg.TSIG.Secret},
 		Timeout: min(cfg.Timeout, 5*time.Second),

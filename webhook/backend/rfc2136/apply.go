@@ -60,6 +60,7 @@ func (s *session) apply(ctx context.Context, units []*unit) error {
 
 // step sends one message and evaluates the response. An error ends the run.
 func (r *run) step(ctx context.Context) error {
+	defer r.giveBack()
 	if err := r.connect(ctx); err != nil { // the size of the signature depends on the key
 		return err
 	}
@@ -122,7 +123,7 @@ func (r *run) noteAccepted(n int) {
 
 // fill adds the first pending units to the message and returns their number. Units that are too large for any message are rejected.
 func (r *run) fill() int {
-	capacity := wire.MaxMessage - r.key.Overhead()
+	capacity := wire.MaxMessage - r.key().Overhead()
 	r.message.Reset()
 	n := 0
 	for n < min(len(r.pending), r.limit, r.unitsPerMessage()) {
@@ -156,6 +157,7 @@ func (r *run) tryAdd(u *unit, capacity int) (excess int, err error) {
 
 // send sends an UPDATE message and returns the response code.
 func (s *session) send(ctx context.Context, m *wire.Update) (wire.Rcode, error) {
+	defer s.giveBack()
 	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return m.Message(b, id), nil })
 	if err != nil {
 		return 0, err

@@ -24,7 +24,8 @@ func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &run{session: &session{scope: recordScope(), roundTrip: roundTrip}, message: message, limit: allUnits}
+		s := &session{server: &server{}, conn: &connection{}, scope: recordScope(), roundTrip: roundTrip}
+		r := &run{session: s, message: message, limit: allUnits}
 		for i := range allUnits {
 			host := &backend.RRset{
 				Key: backend.Key{Name: fmt.Sprintf("host%d.example.org", i), Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"},

@@ -12,13 +12,12 @@ import (
 
 var _ backend.Asker = (*Backend)(nil)
 
-// Ask implements backend.Asker. All queries to a server share one connection, so that frequent queries do not use up the server's
-// connections. They do not use the connections of the zones, which may be busy for a long time.
+// Ask implements backend.Asker.
 func (b *Backend) Ask(ctx context.Context, zone, name string, types []string) []backend.Answer {
-	answers := make([]backend.Answer, len(b.queriers))
+	answers := make([]backend.Answer, len(b.servers))
 	var all sync.WaitGroup
-	for i, querier := range b.queriers {
-		all.Go(func() { answers[i] = querier.answer(ctx, zone, name, types) })
+	for i, s := range b.servers {
+		all.Go(func() { answers[i] = s.querier.answer(ctx, zone, name, types) })
 	}
 	all.Wait()
 	return answers

@@ -6,8 +6,8 @@ import (
 	"math"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/miekg/dns"
 )
@@ -58,15 +58,12 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 					if err != nil {
 						return
 					}
-					endless.serve(conn)
+					go endless.serve(conn)
 				}
 			}()
 
-			s := newSession(
-				&server{addr: l.Addr().String(), timeout: 5 * time.Second, newKey: TSIG{}.currentKey(nil), memoryLimit: 1 << 20},
-				"example.org", recordScope(),
-			)
-			t.Cleanup(s.close)
+			s := sessionAt(t, l.Addr().String())
+			s.server.memoryLimit = 1 << 20
 			if err := s.refresh(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -86,8 +83,8 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 type endlessServer struct {
 	soa         func(serial int) dns.RR
 	record      func(i int) dns.RR
-	incremental bool // an IXFR query gets an endless difference instead of an endless zone
-	transfers   int  // so far, on all connections
+	incremental bool         // an IXFR query gets an endless difference instead of an endless zone
+	transfers   atomic.Int64 // so far, on all connections
 }
 
 // serve responds on one connection until the client closes it.
@@ -102,12 +99,12 @@ func (s *endlessServer) serve(conn net.Conn) {
 		m := new(dns.Msg).SetReply(q)
 		switch {
 		case q.Question[0].Qtype == dns.TypeSOA:
-			m.Answer = []dns.RR{s.soa(1 + s.transfers)} // a new serial makes the client transfer again
-		case s.transfers == 0:
-			s.transfers++
+			m.Answer = []dns.RR{s.soa(1 + int(s.transfers.Load()))} // a new serial makes the client transfer again
+		case s.transfers.Load() == 0:
+			s.transfers.Add(1)
 			m.Answer = []dns.RR{s.soa(1), s.record(0), s.soa(1)}
 		default:
-			s.transfers++
+			s.transfers.Add(1)
 			s.sendEndlessly(c, q)
 			return
 		}

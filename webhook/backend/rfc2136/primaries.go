@@ -100,7 +100,7 @@ func (p *primaries) joinQueryErrors(asked []int, errs []error) error {
 // probe checks that the servers respond and that their serials have not gone backwards.
 func (p *primaries) probe(ctx context.Context) error {
 	_, err := p.query(ctx, func(_ int, s *session) error {
-		current, _, err := s.querySOA(ctx)
+		current, err := s.querySOA(ctx)
 		if err == nil && s.copy != nil && Newer(s.copy.version.Serial, current.Serial) {
 			err = errRolledBack
 		}

@@ -21,8 +21,7 @@ import (
 // Backend implements backend.Backend for the zones of one or several primary servers.
 type Backend struct {
 	servers  []*server
-	replicas int        // number of servers that replicate from another one and are not written to
-	queriers []*querier // one for each server, used by Ask
+	replicas int // number of servers that replicate from another one and are not written to
 	limits   backend.Limits
 	listings *listing.Cache[[]backend.RRset] // listing a large zone over a slow connection takes longer than a call
 	lifetime context.Context                 // ends with Close
@@ -39,9 +38,13 @@ var (
 	_ backend.Degraded = (*Backend)(nil)
 )
 
-// New returns a backend. It reads the configured files and reports mistakes as *setting.Error values. It does not connect.
-func New(c Config) (*Backend, error) {
-	servers, err := c.open()
+// New returns a backend with connections of its own. See Pool.New.
+func New(c Config) (*Backend, error) { return new(Pool).New(c) }
+
+// New returns a backend that uses the pool's connections. It reads the configured files and reports mistakes as *setting.Error values. It
+// does not connect.
+func (p *Pool) New(c Config) (*Backend, error) {
+	servers, err := p.open(c)
 	if err != nil {
 		return nil, err
 	}
@@ -50,14 +53,11 @@ func New(c Config) (*Backend, error) {
 		b.replicas = len(servers) - 1
 	}
 	b.lifetime, b.cancel = context.WithCancel(context.Background())
-	for _, s := range servers {
-		b.queriers = append(b.queriers, newQuerier(s))
-	}
 	return b, nil
 }
 
 // open returns the servers of a configuration. It does not connect.
-func (c Config) open() ([]*server, error) {
+func (p *Pool) open(c Config) ([]*server, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -75,6 +75,7 @@ func (c Config) open() ([]*server, error) {
 		s := &server{
 			addr:          addr,
 			signer:        signer,
+			tsig:          c.TSIG,
 			timeout:       cmp.Or(c.Timeout, defaultTimeout),
 			memoryLimit:   memoryLimit,
 			retryInterval: 3 * time.Second,
@@ -84,6 +85,8 @@ func (c Config) open() ([]*server, error) {
 			s.maxContextAge = directoryContextAge
 		}
 		s.newKey = keys(s)
+		s.route = p.routeTo(addr, c, s.timeout)
+		s.querier = &querier{server: s}
 		if c.TLS.Enabled {
 			s.tls = c.TLS.config
 		}
@@ -154,22 +157,20 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	return errors.Join(errs...)
 }
 
-// Close stops listings and attempts to restore servers, and closes the connections. Apply still works afterwards and connects again.
+// Close stops listings and attempts to restore servers, and closes the connections that no other backend uses. Apply still works afterwards
+// and connects again.
 func (b *Backend) Close() error {
 	b.cancel()
 	_ = b.listings.Close() // it does not fail
-	for _, q := range b.queriers {
-		q.close()
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, p := range b.zones {
 		for _, s := range p.sessions {
-			if s.acquire(context.Background()) == nil {
-				s.close()
-				s.release()
-			}
+			s.wait()
 		}
+	}
+	for _, s := range b.servers {
+		s.route.leave(s)
 	}
 	return nil
 }

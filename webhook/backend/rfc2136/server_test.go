@@ -25,6 +25,7 @@ type fake struct {
 	addr   string
 	answer func(q *dns.Msg) []*dns.Msg // nil closes the connection
 	key    rfc2136.TSIG                // signs the responses, unless it is zero
+	signsWith string // the secret for responses that name their own key
 	ahead  time.Duration               // how far its clock is ahead
 
 	connected, maxConnected atomic.Int64 // current and maximum number of connections
@@ -107,10 +108,14 @@ func (f *fake) serve(conn net.Conn) {
 }
 
 func (f *fake) pack(q, m *dns.Msg) ([]byte, error) {
+	const fudgeSeconds, timersOnly = 300, false
+	if f.signsWith != "" {
+		b, _, err := dns.TsigGenerate(m, f.signsWith, q.IsTsig().MAC, timersOnly)
+		return b, err
+	}
 	if f.key.Name == "" || q.IsTsig() == nil || m.IsTsig() != nil {
 		return m.Pack()
 	}
-	const fudgeSeconds, timersOnly = 300, false
 	m.SetTsig(dns.Fqdn(f.key.Name), dns.HmacSHA256, fudgeSeconds, time.Now().Add(f.ahead).Unix())
 	b, _, err := dns.TsigGenerate(m, f.key.Secret, q.IsTsig().MAC, timersOnly)
 	return b, err

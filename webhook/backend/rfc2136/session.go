@@ -23,7 +23,10 @@ import (
 type server struct {
 	addr            string
 	signer          string // name of the key or user that signs messages, for error texts; empty: unsigned
+	tsig            TSIG   // identifies the key among those of a connection
 	newKey          newKey
+	route           *route
+	querier         *querier
 	tls             func() (*tls.Config, error) // nil: plain TCP
 	timeout         time.Duration
 	memoryLimit     int  // limit in bytes for the records of one zone; 0: none
@@ -35,31 +38,40 @@ type server struct {
 	retryInterval time.Duration // delay after a failed attempt
 }
 
-// session is the connection to one server for one zone, with a copy of the zone. Only one caller uses it at a time: a server processes
-// the updates of a zone one after the other, and each waits for the disk.
+// connection is a connection that a lender lends.
+type connection struct {
+	net.Conn
+	route                 *route
+	keys                  map[TSIG]*wire.Key // the keys of the backends that have used it; GSS-TSIG has the zero TSIG
+	renewedAfterRejection bool               // a key was renewed after an unsigned rejection
+	answered              bool               // a response was received
+	in                    *bufio.Reader
+	out, buf              []byte
+	idleSince             time.Time
+	expiry                *time.Timer // closes it when it is idle
+}
+
+// session is one zone on one server, with a copy of the zone. Only one caller uses it at a time: a server processes the updates of a zone
+// one after the other, and each waits for the disk.
 type session struct {
 	server *server
 	zone   string
 	scope  *scope
 	sem    *semaphore.Weighted // protects the fields below
 
-	conn                  net.Conn  // nil: not connected
-	key                   *wire.Key // signs the messages on conn
-	renewedAfterRejection bool      // key was renewed after an unsigned rejection
-	counted               bool      // conn is counted in Zones.openConns
-	in                    *bufio.Reader
-	answered              bool // a response was received on conn
-	out, buf              []byte
-	copy                  *zoneCopy     // nil: not transferred yet
-	lastChange            lastChange    // the last accepted change, which copy may not contain yet
-	rolledBack            bool          // copy has an older serial than the previous copy, and this is not reported yet
-	copyConn              net.Conn      // the connection that copy was read from
-	lastFullTransfer      time.Time     // time of the last full transfer
-	keepsSOATTL           bool          // the server ignores the TTL of the SOA in updates
-	maxUnits              int           // maximum number of units in one message, reduced after a timeout; 0: no limit
-	roundTrip             time.Duration // duration of the last SOA query; 0: unknown
-	timeoutErr            error         // the error of the last query to which the server did not respond
-	timeoutAt             time.Time
+	hasSlot          bool          // the session has borrowed from the lender, and must give back
+	conn             *connection   // nil: not connected
+	copy             *zoneCopy     // nil: not transferred yet
+	lastChange       lastChange    // the last accepted change, which copy may not contain yet
+	rolledBack       bool          // copy has an older serial than the previous copy, and this is not reported yet
+	witness          *queryConn    // was open before the last full transfer. While it responds, the server has not restarted since
+	nextFullTransfer time.Time     // when copy is replaced at the latest
+	keepsSOATTL      bool          // the server ignores the TTL of the SOA in updates
+	maxUnits         int           // maximum number of units in one message, reduced after a timeout; 0: no limit
+	roundTrip        time.Duration // duration of the last SOA query; 0: unknown
+	timeoutErr       error         // the error of the last query to which the server did not respond
+	timeoutAt        time.Time
+	failedAt         time.Time // the end of the last call during an outage
 }
 
 func newSession(s *server, zone string, sc *scope) *session {
@@ -74,7 +86,28 @@ func (s *session) acquire(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) release() { s.sem.Release(1) }
+func (s *session) release() {
+	s.giveBack()
+	if s.server.route.outageSince(s.failedAt) != nil {
+		s.failedAt = time.Now()
+	}
+	s.sem.Release(1)
+}
+
+// recentOutage returns the error of an outage that another zone has just noticed. The next call for this zone tries the server again.
+func (s *session) recentOutage() error {
+	if o := s.server.route.outageSince(time.Now().Add(-outageMemory)); o != nil && o.at.After(s.failedAt) {
+		return o.err
+	}
+	return nil
+}
+
+// wait returns when the current caller has released the session.
+func (s *session) wait() {
+	if s.acquire(context.Background()) == nil {
+		s.release()
+	}
+}
 
 // withLock runs use while the session is locked.
 func (s *session) withLock(ctx context.Context, use func() error) error {
@@ -94,7 +127,7 @@ func (s *session) query(ctx context.Context, use func() error) error {
 			return s.timeoutErr
 		}
 		err := use()
-		if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() && ctx.Err() == nil {
+		if isTimeout(err) && ctx.Err() == nil {
 			s.timeoutErr = err
 			s.timeoutAt = time.Now()
 		}
@@ -109,6 +142,17 @@ func (s *session) close() {
 		s.conn = nil
 	}
 }
+
+// giveBack lets other zones use the connection. The last response must have been read to its end.
+func (s *session) giveBack() {
+	if s.hasSlot {
+		s.server.route.lender.giveBack(s.conn)
+		s.conn, s.hasSlot = nil, false
+	}
+}
+
+// key returns the key that signs the messages on the connection, or nil.
+func (s *session) key() *wire.Key { return s.conn.keys[s.server.tsig] }
 
 // answer is a server's response, which can have several messages.
 type answer struct {
@@ -125,38 +169,40 @@ type answer struct {
 type buildMessage func(b []byte, id uint16) ([]byte, error)
 
 // request sends a message and reads the first message of the response. If the connection or the key has become invalid since the last
-// request, it sends the message again. This is safe: if an UPDATE was already executed, its prerequisites fail.
+// request, it sends the message again. This is safe: if an UPDATE was already executed, its prerequisites fail. The caller must call
+// giveBack.
 func (s *session) request(ctx context.Context, build buildMessage) (*answer, error) {
 	for {
-		reused := s.hasAnswered()
+		if err := s.connect(ctx); err != nil {
+			return nil, err
+		}
+		reused, begun := s.conn.answered, time.Now()
 		a, err := s.requestAfterHandshake(ctx, build)
 		if err != nil {
 			s.close()
 			if reused && ctx.Err() == nil && isStale(err) {
 				continue // only once, because the next connection is new
 			}
+			s.server.route.noteFailure(ctx, begun, err)
 			return nil, err
 		}
 
 		// Windows sends an unsigned rejection if it has deleted the GSS context. One new key shows whether that is the cause.
-		needsNewKey := reused && !s.renewedAfterRejection && a.unsignedRejection
+		needsNewKey := reused && !s.conn.renewedAfterRejection && a.unsignedRejection
 		if !needsNewKey {
 			return a, nil
 		}
 		if err := s.renew(ctx); err != nil {
 			return nil, err
 		}
-		s.renewedAfterRejection = true
+		s.conn.renewedAfterRejection = true
 	}
 }
-
-// hasAnswered reports whether there is a connection on which a response was received.
-func (s *session) hasAnswered() bool { return s.conn != nil && s.answered }
 
 // requestAfterHandshake is requestOnce, but sends a small query first on a new TLS connection. BIND 9.18 closes the connection if it
 // receives the end of the handshake together with a message of nearly 64 KiB.
 func (s *session) requestAfterHandshake(ctx context.Context, build buildMessage) (*answer, error) {
-	if s.server.tls != nil && !s.hasAnswered() {
+	if s.server.tls != nil && !s.conn.answered {
 		if _, err := s.requestOnce(ctx, s.soaQuery); err != nil {
 			return nil, err
 		}
@@ -177,22 +223,22 @@ func (s *session) soaQuery(b []byte, id uint16) ([]byte, error) {
 }
 
 func (s *session) requestOnce(ctx context.Context, build buildMessage) (*answer, error) {
-	if err := s.connect(ctx); err != nil {
-		return nil, err
+	if s.conn == nil { // ctx has ended during the previous request
+		return nil, s.transportError(ctx, "send to", net.ErrClosed)
 	}
 	id := uint16(rand.Uint32())
-	framed, err := build(append(s.out[:0], 0, 0), id) // two bytes are reserved for the length
+	framed, err := build(append(s.conn.out[:0], 0, 0), id) // two bytes are reserved for the length
 	if err != nil {
 		return nil, err
 	}
 	length, msg := framed[:2], framed[2:]
-	signed, verifier := s.server.keyFor(msg, s.key).Sign(msg, time.Now())
-	s.out = append(length, signed...)
-	binary.BigEndian.PutUint16(s.out, uint16(len(signed)))
+	signed, verifier := s.server.keyFor(msg, s.key()).Sign(msg, time.Now())
+	s.conn.out = append(length, signed...)
+	binary.BigEndian.PutUint16(s.conn.out, uint16(len(signed)))
 
 	stop := s.setDeadline(ctx)
 	defer stop()
-	if _, err := s.conn.Write(s.out); err != nil {
+	if _, err := s.conn.Write(s.conn.out); err != nil {
 		return nil, s.transportError(ctx, "send to", err)
 	}
 	a := &answer{session: s, id: id, opcode: wire.OpcodeOf(signed), verifier: verifier}
@@ -212,11 +258,8 @@ func (a *answer) readNext(ctx context.Context) error {
 // readMessage reads one message and checks that it responds to the request. The caller has set the deadline.
 func (a *answer) readMessage(ctx context.Context) error {
 	s := a.session
-	if s.buf == nil {
-		s.buf = make([]byte, wire.MaxMessage)
-	}
 	var err error
-	if a.Message, err = receive(s.in, s.buf); err != nil {
+	if a.Message, err = receive(s.conn.in, s.conn.buf); err != nil {
 		return s.transportError(ctx, "read the answer of", err)
 	}
 	if a.Header, err = wire.ReadHeader(a.Message); err != nil {
@@ -227,7 +270,8 @@ func (a *answer) readMessage(ctx context.Context) error {
 		s.close()
 		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
-	s.answered = true
+	s.conn.answered = true
+	s.server.route.noteAnswer()
 	return a.verifySignature()
 }
 
@@ -264,23 +308,36 @@ func receive(in io.Reader, buf []byte) ([]byte, error) {
 	return msg, err
 }
 
-// connect opens a connection if there is none, and renews an expired key.
-func (s *session) connect(ctx context.Context) error {
-	if s.conn != nil && !s.key.Ended(time.Now()) {
+// connect borrows or opens a connection if the session has none, and gets a valid key for it. The caller must call giveBack.
+func (s *session) connect(ctx context.Context) (err error) {
+	if !s.hasSlot {
+		s.server.route.join(s.server)
+		if s.conn, err = s.server.route.lender.borrow(ctx, s.server.route); err != nil {
+			return err
+		}
+		s.hasSlot = true
+		if err := s.recentOutage(); err != nil {
+			return err
+		}
+	}
+	if s.conn == nil {
+		return s.openConnection(ctx)
+	}
+	if key, isKnown := s.conn.keys[s.server.tsig]; isKnown && !key.Ended(time.Now()) {
 		return nil
 	}
 	return s.renew(ctx)
 }
 
-// renew gets a new key. It keeps the connection if possible, because a new connection requires a full transfer of the zone.
+// renew gets a new key. It keeps the connection if possible.
 func (s *session) renew(ctx context.Context) error {
-	s.renewedAfterRejection = false
 	if s.conn == nil {
 		return s.openConnection(ctx)
 	}
 	key, err := s.server.newKey(ctx, s.conn)
 	if err == nil {
-		s.key = key
+		s.conn.keys[s.server.tsig] = key
+		s.conn.renewedAfterRejection = false
 		return nil
 	}
 	s.close()
@@ -296,15 +353,16 @@ func (s *session) openConnection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.conn = conn
-	s.key = key
-	s.in = bufio.NewReaderSize(conn, wire.MaxMessage)
-	s.answered = false
+	s.conn = &connection{
+		Conn: conn, route: s.server.route, keys: map[TSIG]*wire.Key{s.server.tsig: key},
+		in: bufio.NewReaderSize(conn, wire.MaxMessage), buf: make([]byte, wire.MaxMessage),
+	}
 	return nil
 }
 
 // dial opens a connection with the current certificate files, and gets the key for it.
-func (s *server) dial(ctx context.Context) (net.Conn, *wire.Key, error) {
+func (s *server) dial(ctx context.Context) (_ net.Conn, _ *wire.Key, err error) {
+	defer func(begun time.Time) { s.route.noteFailure(ctx, begun, err) }(time.Now())
 	conn, err := s.dialServer(ctx)
 	if err != nil {
 		return nil, nil, s.transportError(ctx, "connect to", err, notSlow)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -11,32 +12,32 @@ import (
 )
 
 // fullTransferInterval is the maximum time between full transfers. Serials and differences do not show that a zone was restored to older
-// content while its server was running.
+// content while its server was running. Each zone takes a random time from the last quarter, so that not all are due at once.
 const fullTransferInterval = 10 * time.Minute
 
 // read updates the session's copy. It queries the SOA record, then transfers the differences if the server has them, or the whole zone.
 //
-// Serials are only comparable during one connection. After a restart, the server may have a restored zone, which other clients have
-// changed until it reached the serial of the copy.
+// Serials are only comparable during one connection for queries. After a restart, the server may have a restored zone, which other
+// clients have changed until it reached the serial of the copy.
 func (s *session) read(ctx context.Context) error {
 	if s.copy == nil {
 		return s.transferAll(ctx)
 	}
-	current, _, err := s.querySOA(ctx)
+	current, err := s.querySOA(ctx)
 	if err != nil {
 		return err
 	}
-	reconnected := s.conn != s.copyConn
-	if reconnected || time.Since(s.lastFullTransfer) > fullTransferInterval {
+	mayHaveRestarted := current.conn != s.witness
+	if mayHaveRestarted || time.Now().After(s.nextFullTransfer) {
 		return s.transferAll(ctx)
 	}
-	if current == s.copy.version {
+	if current.Version == s.copy.version {
 		return nil
 	}
 	if current.Serial == s.copy.version.Serial {
 		return s.transferAll(ctx) // another field of the SOA has changed, and there are no differences between equal serials
 	}
-	return s.transferUpTo(ctx, current)
+	return s.transferUpTo(ctx, current.Version)
 }
 
 // transferUpTo updates the copy with the differences up to the announced version. If the server has none, or they lead to another version,
@@ -58,60 +59,95 @@ func (s *session) transferUpTo(ctx context.Context, announced wire.Version) erro
 }
 
 // transferAll replaces the copy with a full transfer of the zone.
-func (s *session) transferAll(ctx context.Context) error { return s.transfer(ctx, nil) }
-
-// querySOA queries the zone's SOA record and its TTL.
-func (s *session) querySOA(ctx context.Context) (wire.Version, uint32, error) {
-	begun := time.Now()
-	a, err := s.request(ctx, s.soaQuery)
-	s.roundTrip = time.Since(begun)
-	if err != nil {
-		return wire.Version{}, 0, err
+func (s *session) transferAll(ctx context.Context) error {
+	fullTransfers := s.server.route.lender.fullTransfers
+	if fullTransfers.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
 	}
-	if a.Header.Rcode != wire.NoError {
-		return wire.Version{}, 0, s.responseError("read", a.Header.Rcode)
+	defer fullTransfers.Release(1)
+	if err := s.recentOutage(); err != nil {
+		return err
+	}
+	witness, _, err := s.server.querier.connection(ctx)
+	if err == nil {
+		err = s.transfer(ctx, nil)
+	}
+	if err == nil {
+		s.witness = witness
+	}
+	return err
+}
+
+// servedSOA is the answer to an SOA query.
+type servedSOA struct {
+	wire.Version
+	ttl  uint32
+	conn *queryConn // on which it was received
+}
+
+// querySOA queries the zone's SOA record. It waits for no transfer or update of another zone.
+func (s *session) querySOA(ctx context.Context) (servedSOA, error) {
+	if err := s.recentOutage(); err != nil {
+		return servedSOA{}, err
+	}
+	a := s.server.querier.query(ctx, []question{{s.zone, wire.SOA, wire.ClassIN}})[0]
+	if a.err != nil {
+		return servedSOA{}, a.err
+	}
+	s.roundTrip = a.received.Sub(a.sent)
+	if a.header.Rcode != wire.NoError {
+		return servedSOA{}, s.responseError("read", a.header.Rcode)
 	}
 	var r wire.Records
-	if err := r.Reset(a.Message); err != nil {
-		return wire.Version{}, 0, err
+	if err := r.Reset(a.message); err != nil {
+		return servedSOA{}, err
 	}
 	for r.Next() {
 		if r.Type == wire.SOA && r.Name == s.zone {
 			v, err := r.Version()
-			return v, r.TTL, err
+			return servedSOA{v, r.TTL, a.conn}, err
 		}
 	}
-	return wire.Version{}, 0, errors.Join(r.Err(), fmt.Errorf("%s has no SOA record of the zone", s.server.addr))
+	return servedSOA{}, errors.Join(r.Err(), fmt.Errorf("%s has no SOA record of the zone", s.server.addr))
 }
 
 // transfer updates the copy with the differences since base, or with the whole zone if base is nil.
-func (s *session) transfer(ctx context.Context, base *zoneCopy) (err error) {
-	defer func() {
-		if err != nil {
-			s.close() // otherwise the next request would read the rest of this response
-		}
-	}()
+func (s *session) transfer(ctx context.Context, base *zoneCopy) error {
 	t := &transfer{zone: s.zone, scope: s.scope, base: base}
-	kind := wire.AXFR
-	var since *wire.Version
 	if base != nil {
-		kind = wire.IXFR
-		since = &base.version
 		t.patch = newPatch(base)
 	}
 	if s.copy != nil {
 		t.size = len(s.copy.sets)
 	}
 
-	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return wire.AppendQuery(b, id, s.zone, kind, since) })
-	if err != nil {
-		return err
-	}
-	if err := s.readTransfer(ctx, a, t); err != nil {
+	if err := s.requestTransfer(ctx, t); err != nil {
 		return err
 	}
 	s.replaceCopy(t)
 	return nil
+}
+
+// requestTransfer requests the differences since the base of t, or the whole zone, and passes the response to t.
+func (s *session) requestTransfer(ctx context.Context, t *transfer) error {
+	isComplete := false
+	defer func() {
+		if !isComplete {
+			s.close() // otherwise the next request would read the rest of this response
+		}
+		s.giveBack()
+	}()
+	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) {
+		if t.base == nil {
+			return wire.AppendQuery(b, id, s.zone, wire.AXFR, nil)
+		}
+		return wire.AppendQuery(b, id, s.zone, wire.IXFR, &t.base.version)
+	})
+	if err == nil {
+		err = s.readTransfer(ctx, a, t)
+	}
+	isComplete = err == nil
+	return err
 }
 
 // replaceCopy makes the result of a complete transfer the session's copy.
@@ -123,10 +159,9 @@ func (s *session) replaceCopy(t *transfer) {
 	}
 	if t.full != nil {
 		next.reuse(s.copy)
-		s.lastFullTransfer = time.Now()
+		s.nextFullTransfer = time.Now().Add(fullTransferInterval - rand.N(fullTransferInterval/4))
 	}
 	s.copy = next
-	s.copyConn = s.conn
 }
 
 // readTransfer passes the records of all messages of the response to t, and checks that the last message is signed.

@@ -4,10 +4,20 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/miekg/dns"
 )
+
+// sessionAt returns a session for example.org.
+func sessionAt(t *testing.T, addr string) *session {
+	t.Helper()
+	b, err := New(Config{Servers: []string{addr}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	return b.primaries("example.org").sessions[0]
+}
 
 // An equal serial on the same connection is only valid for a limited time, because a zone can be frozen, replaced and thawed.
 func TestFullTransfersAreRepeatedPeriodically(t *testing.T) {
@@ -38,11 +48,7 @@ func TestFullTransfersAreRepeatedPeriodically(t *testing.T) {
 	go func() { _ = served.ActivateAndServe() }()
 	t.Cleanup(func() { _ = served.Shutdown() })
 
-	s := newSession(
-		&server{addr: listener.Addr().String(), timeout: 5 * time.Second, newKey: TSIG{}.currentKey(nil)},
-		"example.org", recordScope(),
-	)
-	t.Cleanup(s.close)
+	s := sessionAt(t, listener.Addr().String())
 	list := func() string {
 		t.Helper()
 		if err := s.refresh(t.Context()); err != nil {
@@ -58,7 +64,7 @@ func TestFullTransfersAreRepeatedPeriodically(t *testing.T) {
 	if got := list(); got != "one" {
 		t.Errorf("the zone is transferred again at once: %q", got)
 	}
-	s.lastFullTransfer = s.lastFullTransfer.Add(-fullTransferInterval)
+	s.nextFullTransfer = s.nextFullTransfer.Add(-fullTransferInterval)
 	if got := list(); got != "two" {
 		t.Errorf("%s later the copy still has %q", fullTransferInterval, got)
 	}

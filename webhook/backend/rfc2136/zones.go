@@ -22,25 +22,22 @@ import (
 // Zone names are canonical. Values have the form of backend.Canonical, or the form of Presentation for types that Canonical does not
 // support. Zones is safe for concurrent use. Each zone is transferred or changed by one caller at a time.
 type Zones struct {
-	server    *server
-	limits    backend.Limits
-	scope     *scope
-	querier   *querier
-	openConns chan struct{} // has an element for each connection that is kept open for a zone
+	server *server
+	limits backend.Limits
+	scope  *scope
 
 	mu          sync.Mutex
 	sessions    map[string]*session
 	lastQueried string // the zone of the last SOA query; initially the root
 }
 
-// maxOpenConns limits the connections that are kept open for transfers and updates. Servers limit the connections of all clients, and
-// few zones change often.
-const maxOpenConns = 8
+// NewZones returns zones with connections of their own. See Pool.NewZones.
+func NewZones(c Config) (*Zones, error) { return new(Pool).NewZones(c) }
 
-// NewZones returns the zones of the configured server; there must be exactly one. It reads the configured files and reports mistakes as
-// *setting.Error values. It does not connect.
-func NewZones(c Config) (*Zones, error) {
-	servers, err := c.open()
+// NewZones returns the zones of the configured server, which use the pool's connections; there must be exactly one server. It reads the
+// configured files and reports mistakes as *setting.Error values. It does not connect.
+func (p *Pool) NewZones(c Config) (*Zones, error) {
+	servers, err := p.open(c)
 	if err != nil {
 		return nil, err
 	}
@@ -48,10 +45,7 @@ func NewZones(c Config) (*Zones, error) {
 		return nil, &setting.Error{Field: "servers", Value: fmt.Sprintf("%q", c.Servers), Want: "must be exactly one server as host:port"}
 	}
 	sc := zoneScope()
-	return &Zones{
-		server: servers[0], limits: zoneLimits(c, sc), scope: sc, querier: newQuerier(servers[0]),
-		openConns: make(chan struct{}, maxOpenConns), sessions: map[string]*session{}, lastQueried: ".",
-	}, nil
+	return &Zones{server: servers[0], limits: zoneLimits(c, sc), scope: sc, sessions: map[string]*session{}, lastQueried: "."}, nil
 }
 
 // zoneLimits returns the limits for managing whole zones.
@@ -155,14 +149,13 @@ func (z *Zones) splitSOA(zone string, changes []backend.Change) (soaChanges []so
 	return soaChanges, rest, errs
 }
 
-// withSession locks the zone's session and calls use, which may connect it.
+// withSession locks the zone's session and calls use.
 func (z *Zones) withSession(ctx context.Context, zone string, use func(*session) error) error {
 	s, err := z.lockSession(ctx, zone)
 	if err != nil {
 		return err
 	}
 	defer s.release()
-	defer z.limitConns(s)
 	return use(s)
 }
 
@@ -190,40 +183,21 @@ func (z *Zones) sessionOf(zone string) *session {
 	return z.sessions[zone]
 }
 
-// limitConns updates openConns after a session was used: a closed connection returns its slot, and a new one takes a slot. If none is free,
-// the connection is closed.
-func (z *Zones) limitConns(s *session) {
-	switch {
-	case s.conn == nil && s.counted:
-		<-z.openConns
-		s.counted = false
-	case s.conn != nil && !s.counted:
-		select {
-		case z.openConns <- struct{}{}:
-			s.counted = true
-		default:
-			s.close()
-			s.in, s.out, s.buf = nil, nil, nil // the buffers are larger than most zones
-		}
-	}
-}
-
-// Connections returns how many connections were opened for queries so far. The server has not restarted as long as queries succeed and
+// Connections returns how many connections were used for queries so far. The server has not restarted as long as queries succeed and
 // the number stays the same.
-func (z *Zones) Connections() uint64 { return z.querier.opened.Load() }
+func (z *Zones) Connections() uint64 { return z.server.querier.opened.Load() }
 
 // Invalidate makes the next Transfer read the whole zone. It is needed if the zone may have changed without a new serial.
 func (z *Zones) Invalidate(zone string) {
 	_ = z.withSession(context.Background(), zone, func(s *session) error { // only a context that ends causes an error
-		s.lastFullTransfer = time.Time{}
+		s.nextFullTransfer = time.Time{}
 		return nil
 	})
 }
 
-// Forget releases the copy and the connection of a zone that is no longer managed.
+// Forget releases the copy of a zone that is no longer managed.
 func (z *Zones) Forget(zone string) {
-	_ = z.withSession(context.Background(), zone, func(s *session) error { // only a context that ends causes an error
-		s.close()
+	_ = z.withSession(context.Background(), zone, func(*session) error { // only a context that ends causes an error
 		z.mu.Lock()
 		defer z.mu.Unlock()
 		delete(z.sessions, zone)
@@ -231,22 +205,14 @@ func (z *Zones) Forget(zone string) {
 	})
 }
 
-// Close closes the connections. Zones can still be used afterwards and connects again.
+// Close closes the connections that nobody else uses. Zones can still be used afterwards and connects again.
 func (z *Zones) Close() error {
 	z.mu.Lock()
 	sessions := slices.Collect(maps.Values(z.sessions))
 	z.mu.Unlock()
 	for _, s := range sessions {
-		z.disconnect(s)
+		s.wait()
 	}
-	z.querier.close()
+	z.server.route.leave(z.server)
 	return nil
-}
-
-func (z *Zones) disconnect(s *session) {
-	if s.acquire(context.Background()) == nil {
-		s.close()
-		z.limitConns(s)
-		s.release()
-	}
 }

@@ -40,7 +40,7 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 		questions[i] = question{queryName(r.Name), t, wire.ClassIN}
 	}
 
-	replies := z.querier.query(ctx, questions)
+	replies := z.server.querier.query(ctx, questions)
 	var unexpected []unexpectedAnswer
 	for i, r := range want {
 		if errs[i] != nil {
@@ -76,7 +76,7 @@ func (z *Zones) ignoreWildcardAnswers(ctx context.Context, zone string, unexpect
 	for _, u := range unexpected {
 		questions = append(questions, u.sibling)
 	}
-	for i, reply := range z.querier.query(ctx, questions) {
+	for i, reply := range z.server.querier.query(ctx, questions) {
 		u := unexpected[i]
 		siblingAnswer, err := z.readReply(zone, u.sibling, reply)
 		if err == nil && u.got.ttl == siblingAnswer.ttl && slices.Equal(u.got.values, siblingAnswer.values) {

@@ -14,14 +14,8 @@ var errNotIncremental = errors.New("the server sends the whole zone")
 // Journaled returns the RRsets that the server's journal shows as changed since a serial. It returns none if the server responds to the
 // IXFR query with the whole zone.
 func (z *Zones) Journaled(ctx context.Context, zone string, since uint32) (map[backend.Key]bool, error) {
-	s := newSession(z.server, zone, z.scope) // a response that is not read to its end must not close the connection of the zone's copy
-	defer s.close()
-	version := wire.Version{Serial: since}
-	t := &transfer{zone: zone, scope: z.scope, base: &zoneCopy{version: version}, journaled: map[backend.Key]bool{}}
-	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return wire.AppendQuery(b, id, zone, wire.IXFR, &version) })
-	if err == nil {
-		err = s.readTransfer(ctx, a, t)
-	}
+	t := &transfer{zone: zone, scope: z.scope, base: &zoneCopy{version: wire.Version{Serial: since}}, journaled: map[backend.Key]bool{}}
+	err := z.withSession(ctx, zone, func(s *session) error { return s.requestTransfer(ctx, t) })
 	if err != nil && !errors.Is(err, errNotIncremental) {
 		return nil, z.failed(opList, zone, err)
 	}

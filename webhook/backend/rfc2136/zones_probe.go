@@ -30,7 +30,7 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	z.mu.Lock()
 	zone := z.lastQueried
 	z.mu.Unlock()
-	replies := z.querier.query(ctx, []question{{"version.bind", wire.TXT, wire.ClassChaos}, {zone, wire.SOA, wire.ClassIN}})
+	replies := z.server.querier.query(ctx, []question{{"version.bind", wire.TXT, wire.ClassChaos}, {zone, wire.SOA, wire.ClassIN}})
 
 	var id Identity
 	for _, r := range replies {
@@ -71,7 +71,7 @@ func skew(sent, received, serverTime time.Time) time.Duration {
 // DS returns the data of the DS records (SHA-256, RFC 4509) for the parent zone, sorted: one record for each key signing key that the
 // server publishes (RFC 4034 §5). The result is empty for an unsigned zone. DS returns the same errors as the method SOA.
 func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
-	r := z.querier.query(ctx, []question{{zone, wire.Type(dns.TypeDNSKEY), wire.ClassIN}})[0]
+	r := z.server.querier.query(ctx, []question{{zone, wire.Type(dns.TypeDNSKEY), wire.ClassIN}})[0]
 	if err := z.checkServed("rfc2136: keys of", zone, r); err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (z *Zones) SOA(ctx context.Context, zone string) (SOA, error) {
 	z.mu.Lock()
 	z.lastQueried = zone
 	z.mu.Unlock()
-	r := z.querier.query(ctx, []question{{zone, wire.SOA, wire.ClassIN}})[0]
+	r := z.server.querier.query(ctx, []question{{zone, wire.SOA, wire.ClassIN}})[0]
 	if err := z.checkServed("rfc2136: authority of", zone, r); err != nil {
 		return SOA{}, err
 	}

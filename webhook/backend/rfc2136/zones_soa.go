@@ -118,10 +118,11 @@ func (s *session) applySOA(ctx context.Context, sc soaChange) error {
 		return err
 	}
 	for try := range maxTries + 1 { // each round checks what the previous one has written
-		existing, ttl, err := s.querySOA(ctx)
+		served, err := s.querySOA(ctx)
 		if err != nil {
 			return err
 		}
+		existing, ttl := served.Version, served.ttl
 		wasWritten := try > 0 && SOA(existing).Same(sc.new)
 		if wasWritten && ttl != sc.ttl {
 			s.keepsSOATTL = true

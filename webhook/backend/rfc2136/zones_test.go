@@ -286,28 +286,6 @@ func TestAnSOAChangeIsIndependentOfItsUnit(t *testing.T) {
 	}
 }
 
-func TestFewConnectionsAreKept(t *testing.T) {
-	t.Parallel()
-	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
-		m := message(t, q, "SOA 1", "SOA 1")
-		for i := range m.Answer {
-			m.Answer[i].Header().Name = q.Question[0].Name
-		}
-		return []*dns.Msg{m}
-	})
-	z := f.zones()
-	for round := range 3 {
-		for i := range 50 {
-			if _, _, err := z.Transfer(t.Context(), fmt.Sprintf("z%d.example.org", i)); err != nil {
-				t.Fatalf("round %d: %v", round, err)
-			}
-		}
-	}
-	if n := f.maxConnected.Load(); n > 20 { // the fake may notice closed connections late
-		t.Errorf("%d connections were open at once", n)
-	}
-}
-
 // interruptedContext calls interrupt when a call first waits with it.
 type interruptedContext struct {
 	context.Context
@@ -319,8 +297,8 @@ func (c interruptedContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// Each zone is forgotten after a call has found its session, and before the call locks it. A connection that Zones no longer knew would
-// stay open, and count against the limit forever.
+// Each zone is forgotten after a call has found its session, and before the call locks it. The call must not use the forgotten session,
+// nor keep a connection from the others.
 func TestForgetDuringACallLeaksNoConnection(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg { return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")} })

@@ -40,16 +40,16 @@ func IsRefusal(err error) bool {
 
 // TryCredentials reads the zones of a view with its credentials. If they cannot be tried, the error says why. If they work, it calls then
 // with the open backend.
-func TryCredentials(ctx context.Context, v config.View, then func(Opened)) error {
+func (s *Opener) TryCredentials(ctx context.Context, v config.View, then func(Opened)) error {
 	hasZones := len(v.Zones) > 0 || v.FindsZonesAtService()
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
 		const rootZone = "."
 		// The two run at the same time, so that a server that does not respond leaves time for the others.
 		var keyErr, zonesErr error
 		var both sync.WaitGroup
-		both.Go(func() { keyErr = tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), rootZone)) })
+		both.Go(func() { keyErr = s.tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), rootZone)) })
 		if hasZones {
-			zonesErr = tryReading(ctx, v, then)
+			zonesErr = s.tryReading(ctx, v, then)
 		}
 		both.Wait()
 		return mostCertain(keyErr, zonesErr)
@@ -62,12 +62,12 @@ func TryCredentials(ctx context.Context, v config.View, then func(Opened)) error
 	case !hasZones:
 		return errors.New("the configuration has no zone to read")
 	}
-	return tryReading(ctx, v, then)
+	return s.tryReading(ctx, v, then)
 }
 
-func tryReading(ctx context.Context, v config.View, then func(Opened)) error {
+func (s *Opener) tryReading(ctx context.Context, v config.View, then func(Opened)) error {
 	log := slog.New(slog.DiscardHandler)
-	opened, err := new(Opener).OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
+	opened, err := s.OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
 		return err
 	}
@@ -88,14 +88,14 @@ func mostCertain(errs ...error) error {
 
 // tryKey sends signed queries to each server, and returns the first refusal, or else the first error. A zone transfer would succeed as long
 // as one server accepts the key.
-func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
+func (s *Opener) tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 	results := make([]error, len(c.Servers))
 	var all sync.WaitGroup
 	for i, address := range c.Servers {
 		one := c
 		one.Servers = []string{address}
 		all.Go(func() {
-			err := sendSignedQuery(ctx, one, zone)
+			err := s.sendSignedQuery(ctx, one, zone)
 			// A server that responds that it does not serve the zone has not refused the key.
 			if _, lacksZone := errors.AsType[*rfc2136.NotServed](err); !lacksZone {
 				results[i] = err
@@ -107,8 +107,8 @@ func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 }
 
 // sendSignedQuery queries the SOA record of a zone at the only server of c.
-func sendSignedQuery(ctx context.Context, c rfc2136.Config, zone string) error {
-	server, err := rfc2136.NewZones(c)
+func (s *Opener) sendSignedQuery(ctx context.Context, c rfc2136.Config, zone string) error {
+	server, err := s.rfc2136.NewZones(c)
 	if err != nil {
 		return err
 	}

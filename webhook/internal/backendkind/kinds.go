@@ -125,6 +125,7 @@ func TLSFiles(settings config.Settings) clienttls.Files {
 type Opener struct {
 	route53     route53.Budgets // rate limits of AWS accounts, which all views share
 	chain       chain.Peers     // the order of requests to other webhooks, which several views can use
+	rfc2136     rfc2136.Pool    // the connections to name servers, which all views share
 	AssumeEmpty bool            // replace backends that cannot be opened by empty zones in memory
 	// Replace, if set, returns the backend of each view instead of the one in its settings.
 	Replace func(config.View) backend.Backend
@@ -151,7 +152,7 @@ func (s *Opener) Open(v config.View, observe apicall.Observer, log *slog.Logger)
 	case *Memory:
 		return memory.New(memory.Config{Zones: v.Zones, Limits: limitsOf(c.InsteadOf)})
 	case *rfc2136.Config:
-		return rfc2136.New(*c)
+		return s.rfc2136.New(*c)
 	case *route53.Config:
 		return s.route53.New(*c, observe, log)
 	}

@@ -33,10 +33,11 @@ func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 	defer cancel()
 	results := make([]error, len(f.Views))
 	unowned := make([][]string, len(f.Views))
+	var opener backendkind.Opener
 	var all sync.WaitGroup
 	for i, v := range f.Views {
 		all.Go(func() {
-			results[i] = backendkind.TryCredentials(ctx, v, func(b backendkind.Opened) { unowned[i] = unownedHosts(ctx, f, b) })
+			results[i] = opener.TryCredentials(ctx, v, func(b backendkind.Opened) { unowned[i] = unownedHosts(ctx, f, b) })
 		})
 	}
 	all.Wait()

@@ -13,18 +13,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// querier sends the queries of all zones to a server over one connection: BIND accepts 150 connections, and a controller frequently
-// queries more zones than that. Many queries are pending at once, and their responses arrive in any order (RFC 7766 §6.2.1.1).
+// querier sends the queries of all zones to a server over one connection, which it shares with the other users of the route. Many queries
+// are pending at once, and their responses arrive in any order (RFC 7766 §6.2.1.1).
 type querier struct {
 	server *server
-	sem    *semaphore.Weighted       // serializes connecting
-	conn   atomic.Pointer[queryConn] // nil: not connected
-	opened atomic.Uint64             // the number of connections so far
+	last   atomic.Pointer[queryConn] // the connection that it has used last
+	opened atomic.Uint64             // the number of connections that it has used so far
 }
 
 // question is the question section of a query.
@@ -39,14 +36,13 @@ type reply struct {
 	message        []byte // nil if err is set
 	header         wire.Header
 	sent, received time.Time
-	signed         time.Time // time of the signature by the server's clock; zero: unsigned
+	signed         time.Time  // time of the signature by the server's clock; zero: unsigned
+	conn           *queryConn // on which message was received
 	err            error
 }
 
 // maxPending limits the pending queries of one caller, well below the 65,536 possible identifiers.
 const maxPending = 2000
-
-func newQuerier(s *server) *querier { return &querier{server: s, sem: semaphore.NewWeighted(1)} }
 
 // query returns the replies to the questions, in their order.
 func (q *querier) query(ctx context.Context, questions []question) []reply {
@@ -68,11 +64,11 @@ func (q *querier) queryBatch(ctx context.Context, questions []question, replies 
 			failUnanswered(replies, err)
 			return
 		}
-		if !reused && q.server.tls != nil {
+		if q.server.tls != nil && !c.hasAnswered() {
 			// One question goes first: BIND 9.18 closes the connection if nearly 64 KiB arrive together with the end of the handshake.
-			c.query(ctx, questions[:1], replies[:1])
+			c.query(ctx, q.server, questions[:1], replies[:1])
 		}
-		c.query(ctx, questions, replies)
+		c.query(ctx, q.server, questions, replies)
 		hasStaleReply := slices.ContainsFunc(replies, func(r reply) bool { return isStale(r.err) })
 		retry := reused && hasStaleReply && ctx.Err() == nil
 		if !retry {
@@ -89,47 +85,46 @@ func failUnanswered(replies []reply, err error) {
 	}
 }
 
-// connection returns the open connection or a new one. reused reports whether a response was already received on it.
+// connection returns the open connection or a new one. reused reports whether it was open before.
 func (q *querier) connection(ctx context.Context) (c *queryConn, reused bool, err error) {
-	if err := q.sem.Acquire(ctx, 1); err != nil {
+	r, queued := q.server.route, time.Now()
+	if err := r.connecting.Acquire(ctx, 1); err != nil {
 		return nil, false, q.server.transportError(ctx, "connect to", err, notSlow)
 	}
-	defer q.sem.Release(1)
-	c = q.conn.Load()
-	if c != nil {
-		if alive, reused := c.state(); alive && !c.key.Ended(time.Now()) {
-			return c, reused, nil
+	defer r.connecting.Release(1)
+	c = r.join(q.server)
+	if reused = c != nil && c.stayOpen(); !reused {
+		if o := r.outageSince(queued); o != nil { // the caller before this one has waited in vain
+			return nil, false, o.err
 		}
-		c.close(net.ErrClosed) // pending queries are retried on the new connection
+		conn, key, err := q.server.dial(ctx)
+		if err != nil {
+			return nil, false, err
+		}
+		c = &queryConn{
+			addr: q.server.addr, route: r, conn: conn, closed: make(chan struct{}),
+			keys: map[TSIG]*wire.Key{q.server.tsig: key}, pending: map[uint16]*pendingQuery{},
+		}
+		go c.readReplies()
+		r.setQueries(c)
 	}
-
-	conn, key, err := q.server.dial(ctx)
-	if err != nil {
-		return nil, false, err
+	if q.last.Swap(c) != c {
+		q.opened.Add(1)
 	}
-	c = &queryConn{server: q.server, conn: conn, key: key, closed: make(chan struct{}), pending: map[uint16]*pendingQuery{}}
-	go c.readReplies()
-	q.conn.Store(c)
-	q.opened.Add(1)
-	return c, false, nil
+	return c, reused, nil
 }
 
-func (q *querier) close() {
-	if c := q.conn.Swap(nil); c != nil {
-		c.close(net.ErrClosed)
-	}
-}
-
-// queryConn is one connection of a querier.
+// queryConn is one connection for queries.
 type queryConn struct {
-	server *server
+	addr   string
+	route  *route
 	conn   net.Conn
-	key    *wire.Key     // signs the queries
 	closed chan struct{} // closed when err is set
 
 	writeMu sync.Mutex // sends the messages in the order in which they were signed
 
 	mu       sync.Mutex
+	keys     map[TSIG]*wire.Key // as in connection
 	pending  map[uint16]*pendingQuery
 	answered bool
 	err      error
@@ -138,6 +133,7 @@ type queryConn struct {
 // pendingQuery is a query without a response.
 type pendingQuery struct {
 	question
+	tsig     TSIG
 	verifier *wire.Verifier
 	reply    *reply // nil: the caller has stopped waiting
 	batch    *batch
@@ -149,10 +145,21 @@ type batch struct {
 	done chan struct{} // closed when left is 0
 }
 
-func (c *queryConn) state() (alive, reused bool) {
+// stayOpen reports whether the connection can still be used. It closes one whose GSS context has ended, because a new context cannot be
+// negotiated between pending queries. These are retried on the next connection.
+func (c *queryConn) stayOpen() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.err == nil, c.answered
+	if c.keys[TSIG{}].Ended(time.Now()) {
+		c.closeLocked(net.ErrClosed)
+	}
+	return c.err == nil
+}
+
+func (c *queryConn) hasAnswered() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.answered
 }
 
 // close closes the connection for all callers. The first error is kept.
@@ -172,14 +179,15 @@ func (c *queryConn) closeLocked(err error) {
 }
 
 // query fills the replies that have no message yet.
-func (c *queryConn) query(ctx context.Context, questions []question, replies []reply) {
+func (c *queryConn) query(ctx context.Context, s *server, questions []question, replies []reply) {
+	begun := time.Now()
 	c.writeMu.Lock()
-	ids, b, out := c.register(questions, replies)
+	ids, b, out := c.register(ctx, s, questions, replies)
 	if len(ids) == 0 {
 		c.writeMu.Unlock()
 		return
 	}
-	_ = c.conn.SetWriteDeadline(time.Now().Add(c.server.timeout))
+	_ = c.conn.SetWriteDeadline(time.Now().Add(s.timeout))
 	_, err := c.conn.Write(out)
 	c.writeMu.Unlock()
 	if err != nil {
@@ -191,19 +199,26 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 		return
 	case <-ctx.Done():
 	case <-c.closed:
-	case <-time.After(c.server.timeout):
+	case <-time.After(s.timeout):
 		err = os.ErrDeadlineExceeded
-		defer c.close(net.ErrClosed) // other callers retry their queries on a new connection
+		forOthers := net.ErrClosed // other callers retry their queries on a new connection
+		if c.route.noteFailure(ctx, begun, s.transportError(ctx, "read the answer of", err, tooSlow)) {
+			forOthers = err
+		}
+		defer c.close(forOthers)
 	}
-	c.abandon(ctx, b, ids, err)
+	c.abandon(ctx, s, b, ids, err)
 }
 
 // register stores the questions as pending and returns their identifiers, their batch, and the signed messages to send.
-func (c *queryConn) register(questions []question, replies []reply) (ids []uint16, b *batch, out []byte) {
+func (c *queryConn) register(ctx context.Context, s *server, questions []question, replies []reply) (ids []uint16, b *batch, out []byte) {
 	b = &batch{done: make(chan struct{})}
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if _, isKnown := c.keys[s.tsig]; !isKnown { // a GSS context is always known
+		c.keys[s.tsig], _ = s.newKey(ctx, nil) // a TSIG key needs no connection, and does not fail
+	}
 	for i, q := range questions {
 		if replies[i].message != nil {
 			continue
@@ -219,7 +234,7 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 		}
 		q.name, _, _, _ = wire.ReadQuestion(msg) // in the form in which it is read from the response
 
-		key := c.server.keyFor(msg, c.key)
+		key := s.keyFor(msg, c.keys[s.tsig])
 		if q.class != wire.ClassIN { // Knot does not sign responses about its version
 			key = nil
 		}
@@ -228,7 +243,7 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 		out = append(out, signed...)
 
 		replies[i] = reply{sent: now}
-		c.pending[id] = &pendingQuery{question: q, verifier: verifier, reply: &replies[i], batch: b}
+		c.pending[id] = &pendingQuery{question: q, tsig: s.tsig, verifier: verifier, reply: &replies[i], batch: b}
 		ids = append(ids, id)
 	}
 	b.left = len(ids)
@@ -237,7 +252,7 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 
 // abandon fails the unanswered queries of a batch with err, or else with the error of the connection. Their identifiers stay reserved,
 // because responses may still arrive.
-func (c *queryConn) abandon(ctx context.Context, b *batch, ids []uint16, err error) {
+func (c *queryConn) abandon(ctx context.Context, s *server, b *batch, ids []uint16, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
@@ -245,7 +260,7 @@ func (c *queryConn) abandon(ctx context.Context, b *batch, ids []uint16, err err
 	}
 	for _, id := range ids {
 		if p := c.pending[id]; p != nil && p.batch == b && p.reply != nil { // another batch may use the ID of an answered query
-			p.reply.err = c.server.transportError(ctx, "read the answer of", err, tooSlow)
+			p.reply.err = s.transportError(ctx, "read the answer of", err, tooSlow)
 			p.reply = nil
 		}
 	}
@@ -276,12 +291,13 @@ func (c *queryConn) deliver(msg []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.pending[h.ID]
-	isQueryResponse := h.Response && h.Opcode == wire.OpQuery
+	isQueryResponse := h.Response && h.Opcode == wire.OpQuery && !h.Truncated
 	if p == nil || !isQueryResponse || !p.isAnsweredBy(msg, h) {
-		return fmt.Errorf("%s sent something else instead of the response", c.server.addr)
+		return fmt.Errorf("%s sent something else instead of the response", c.addr)
 	}
 	delete(c.pending, h.ID)
 	c.answered = true
+	c.route.noteAnswer()
 	if isAbandoned := p.reply == nil; isAbandoned {
 		return nil
 	}
@@ -290,10 +306,14 @@ func (c *queryConn) deliver(msg []byte) error {
 	if verifyErr != nil {
 		p.finish(reply{err: verifyErr, received: now})
 	} else {
-		p.finish(reply{message: msg, header: h, received: now})
+		p.finish(reply{message: msg, header: h, received: now, conn: c})
 	}
-	if isSignatureError(verifyErr) { // the server would also reject the next query
+	switch {
+	case !isSignatureError(verifyErr):
+	case p.tsig == TSIG{}: // a new GSS context needs a new connection
 		c.closeLocked(verifyErr)
+	default: // the key is read again, and the queries with other keys continue
+		delete(c.keys, p.tsig)
 	}
 	return nil
 }
