@@ -34,7 +34,7 @@ func TestRFC2136GSSTSIGConformanceOnBIND(t *testing.T) {
 	k := startKerberos(t, stack.KerberosConfig{})
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		n := startNamed(t, stack.NamedConfig{Zones: zoneNames(conformanceZones), Version: v, Kerberos: k})
-		conform(t, &dnsServer{n.Addr, n.Key, zoneNames(conformanceZones)}, rfc2136.Config{GSSTSIG: userOf(k)})
+		conformOnBIND(t, n, rfc2136.Config{GSSTSIG: userOf(k)})
 	})
 }
 

@@ -21,8 +21,9 @@ type proxy struct {
 	mute          atomic.Bool           // close a connection instead of passing on what the server sends
 	beforeForward func(forwarded int64) // called before bytes are passed on, with how many came before
 
-	mu    sync.Mutex
-	conns []net.Conn
+	mu         sync.Mutex
+	conns      []net.Conn
+	open, most int // the current and the greatest number of clients
 }
 
 func startProxy(t *testing.T, server string) *proxy {
@@ -44,6 +45,13 @@ func (p *proxy) hangUp() {
 	p.conns = nil
 }
 
+// mostOpen returns the greatest number of connections that were open at once.
+func (p *proxy) mostOpen() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.most
+}
+
 func (p *proxy) serve(client net.Conn, server string) {
 	defer client.Close()
 	upstream, err := net.Dial("tcp", server)
@@ -53,7 +61,14 @@ func (p *proxy) serve(client net.Conn, server string) {
 	defer upstream.Close()
 	p.mu.Lock()
 	p.conns = append(p.conns, client, upstream)
+	p.open++
+	p.most = max(p.most, p.open)
 	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.open--
+	}()
 	go func() {
 		_, _ = io.Copy(upstream, client)
 		_ = upstream.Close()

@@ -43,7 +43,7 @@ func TestRFC2136ConformanceOnBIND(t *testing.T) {
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
 		n := startNamed(t, stack.NamedConfig{Zones: zoneNames(conformanceZones), Version: v})
-		conform(t, &dnsServer{n.Addr, n.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+		conformOnBIND(t, n, rfc2136.Config{})
 	})
 }
 

@@ -24,6 +24,8 @@ type BINDConfig struct {
 	Views      []string    // names of views, each of which contains Statements
 	Version    BINDVersion // the system's when empty
 	Env        []string    // added to the defaults
+
+	hasDefaultLimits bool // otherwise it has those of the chart nameserver
 }
 
 // BIND is a running BIND server that can be killed and started again on the same data.
@@ -71,6 +73,9 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 
 // Configure rewrites the configuration, for the next start or `rndc reconfig`. Addresses and keys do not change.
 func (b *BIND) Configure(cfg BINDConfig) error {
+	if !cfg.hasDefaultLimits {
+		cfg.Options += " serial-query-rate 1000; transfers-in 100; transfers-per-ns 100;"
+	}
 	conf := keyStatements(slices.Concat([]TSIGKey{b.Key}, cfg.Keys, []TSIGKey{b.ControlKey})) +
 		b.optionsAndControls(withDefaultOptions(cfg.Options)) +
 		inViews(cfg.Views, cfg.Statements)
@@ -100,7 +105,7 @@ func withDefaultOptions(options string) string {
 	return options
 }
 
-// optionsAndControls returns these two blocks. It raises BIND's limit of 20 SOA queries per second, because each new zone needs one.
+// optionsAndControls returns these two blocks.
 func (b *BIND) optionsAndControls(moreOptions string) string {
 	host, port, _ := net.SplitHostPort(b.Addr)
 	_, controlPort, _ := net.SplitHostPort(b.Control)
@@ -108,7 +113,6 @@ func (b *BIND) optionsAndControls(moreOptions string) string {
 	directory %q; pid-file none; session-keyfile none;
 	listen-on port %s { %s; }; listen-on-v6 { none; };
 	dnssec-validation no; notify no;
-	tcp-clients 1000; transfers-out 100; transfers-in 100; transfers-per-ns 100; serial-query-rate 1000;
 	%s
 };
 controls { inet 127.0.0.1 port %s allow { 127.0.0.1; } keys { %q; }; };

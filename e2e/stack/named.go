@@ -34,9 +34,8 @@ type Named struct {
 
 // Named starts a BIND server and waits until it serves its zones.
 //
-// It lifts two limits that are documented for users: by default, BIND refuses an MX record whose host in the same zone has no address yet,
-// and more than 100 records in an RRset. It also turns off the logs of updates and transfers, which would cost more than the updates
-// themselves.
+// It has BIND's default limits. As in the manual, it accepts an MX record whose host in the same zone has no address yet. The logs of
+// updates and transfers are off, because they would cost more than the updates themselves.
 func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 	env, err := s.shiftedClockEnv(ctx, cfg.Ahead)
 	if err != nil {
@@ -44,8 +43,8 @@ func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 	}
 	bind := BINDConfig{
 		Name: cmp.Or(cfg.Name, "named"), Host: cmp.Or(cfg.Host, "127.0.0.1"),
-		Zones: cfg.Zones, Keys: cfg.Keys, Version: cfg.Version, Env: env,
-		Options:    "check-integrity no; max-records-per-type 0;",
+		Zones: cfg.Zones, Keys: cfg.Keys, Version: cfg.Version, Env: env, hasDefaultLimits: true,
+		Options:    "check-integrity no;",
 		Statements: "logging { category update { null; }; category xfer-out { null; }; category security { null; }; };\n",
 	}
 	if len(bind.Keys) == 0 {

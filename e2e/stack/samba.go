@@ -143,7 +143,6 @@ func (d *Samba) namedConf(dir, module string) string {
 	listen-on { %[2]s; }; listen-on-v6 { none; };
 	recursion no; dnssec-validation no; notify no; empty-zones-enable no;
 	tkey-gssapi-keytab "%[1]s/bind-dns/dns.keytab";
-	tcp-clients 1000; transfers-out 100;
 };
 controls {};
 logging {

@@ -69,8 +69,8 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 const maxRecordsPerType = 100
 
 // unitResponseError explains the response code for a unit (changes that are made together) that was alone in its message. If a name is not
-// a valid host name, BIND responds with REFUSED, as for a key without permission. For too many records, it responds with SERVFAIL,
-// as for a full disk.
+// a valid host name, BIND responds with REFUSED, as for a key without permission. For too many records in an RRset or a zone, it
+// responds with SERVFAIL, as for a full disk. Knot responds with REFUSED if the zone is full.
 func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 	if code == wire.Refused {
 		for _, c := range u.changes {
@@ -84,6 +84,14 @@ func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 		if code == wire.ServFail && c.New != nil && len(c.New.Values) > maxRecordsPerType {
 			return &responseError{backend.Rejected, fmt.Sprintf("refused by %s (SERVFAIL): %s has %d records, "+
 				"and BIND accepts only %d unless `max-records-per-type` is raised", s.server.addr, c.Key(), len(c.New.Values), maxRecordsPerType)}
+		}
+	}
+	if before, after := u.records(); after > before {
+		switch code {
+		case wire.ServFail:
+			return fmt.Errorf("%w; the zone may be full (BIND's `max-records`)", s.responseError("update", code))
+		case wire.Refused:
+			return fmt.Errorf("%w, or the zone may be full (Knot's `zone-max-size`)", s.responseError("update", code))
 		}
 	}
 	return s.responseError("update", code)

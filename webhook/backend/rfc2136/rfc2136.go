@@ -153,6 +153,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	doneWriting := b.listings.Writing(zone)
 	defer doneWriting()
 	units, errs := permittedUnits(b.limits, zone, changes)
+	sortForRoom(units)
 	errs = append(errs, b.primaries(zone).apply(ctx, units))
 	return errors.Join(errs...)
 }
