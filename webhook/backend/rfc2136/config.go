@@ -181,6 +181,7 @@ func (t TLS) config() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.MinVersion = tls.VersionTLS13 // RFC 9103 §7.2
 	c.NextProtos = []string{"dot"}
 	return c, nil
 }
