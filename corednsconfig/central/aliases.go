@@ -65,6 +65,7 @@ func (f *corefileWriter) forwardLookups(resolvConf string) {
 	f.open("forward . %s", resolvConf)
 	f.line("max_concurrent 1000")
 	f.line("prefer_udp") // repeats a truncated query over TCP
+	f.line("failover SERVFAIL REFUSED")
 	f.line("failfast_all_unhealthy_upstreams")
 	f.close()
 }

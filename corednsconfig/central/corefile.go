@@ -130,7 +130,9 @@ func (f *corefileWriter) upstreams(s Server) {
 	f.open("%s", s.origins([]string{"."}))
 	f.common(s)
 	f.cache(s, max(s.MaxTTL, 30*time.Second)) // upstreams get no more queries than from other resolvers
-	f.line("forward . %s", strings.Join(s.Upstreams, " "))
+	f.open("forward . %s", strings.Join(s.Upstreams, " "))
+	f.line("failover SERVFAIL REFUSED")
+	f.close()
 	f.close()
 }
 

@@ -20,7 +20,8 @@ import "net/netip"
 type Forward struct {
 	// Zones are domain names, for example "openmcp.cluster". Upper case and a trailing dot are accepted.
 	Zones []string
-	// Upstreams are DNS servers. CoreDNS uses the first one that responds, in this order. Port 0 is 53.
+	// Upstreams are DNS servers. CoreDNS uses the first one that responds, in this order. From 1.11.4 on, it also
+	// continues after SERVFAIL and REFUSED. Port 0 is 53.
 	Upstreams []netip.AddrPort
 	// Log makes CoreDNS log each of these queries.
 	Log bool `json:",omitempty"` // omitted, so that stored rules without it do not change

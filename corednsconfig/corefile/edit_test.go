@@ -19,7 +19,7 @@ func TestEditWritesOneBlockPerListOfUpstreams(t *testing.T) {
 	site := newest(t)
 	site.Bind = []string{"10.96.0.10"}
 	got := string(mustEdit(t, src, want, site))
-	expected := string(src) + `# spokedns: kept by corednsconfig, changes here are undone (sha256:63737591002d8796)
+	expected := string(src) + `# spokedns: kept by corednsconfig, changes here are undone (sha256:45e93c39952f99ff)
 a.example:53 openmcp.cluster:53 {
     bind 10.96.0.10
     errors
@@ -30,6 +30,11 @@ a.example:53 openmcp.cluster:53 {
         serve_stale 1h verify 200ms
     }
     forward . 10.0.0.2 10.0.0.1 {
+        policy sequential
+        max_fails 2
+        next SERVFAIL REFUSED
+    }
+    forward . 10.0.0.1 {
         policy sequential
         max_fails 2
     }

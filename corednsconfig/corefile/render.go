@@ -60,14 +60,22 @@ func everyCacheOptions() [][]string {
 	return all
 }
 
+const nextOption = "next SERVFAIL REFUSED"
+
 // render returns the block for a forwarding rule.
 //
 // It has no loop plugin, because that terminates the process if it finds a loop, and only tests the first zone.
 // Upstreams are used in order, not in turn: they all are the same central DNS, and an unreachable one delays queries
 // only until max_fails.
-func render(f Forward, site Site) rendered { return renderWith(cacheOptions(site.Version), f, site) }
+func render(f Forward, site Site) rendered {
+	return renderWith(cacheOptions(site.Version), site.Version.AtLeast(Version{1, 11, 4}), f, site)
+}
 
-func renderWith(cache []string, f Forward, site Site) rendered {
+// renderWith is render with the choices that depend on the version.
+//
+// With hasNext, a forward plugin passes SERVFAIL and REFUSED on to another one, which has the remaining upstreams. The
+// option failover would be shorter, but corefile-migration does not know it, and kubeadm upgrade would fail.
+func renderWith(cache []string, hasNext bool, f Forward, site Site) rendered {
 	var keys []Key
 	var names []string
 	for _, zone := range f.Zones {
@@ -92,10 +100,16 @@ func renderWith(cache []string, f Forward, site Site) rendered {
 		add(2, o)
 	}
 	add(1, "}")
-	add(1, "forward . "+upstreamText(f.Upstreams)+" {")
-	add(2, "policy sequential")
-	add(2, "max_fails 2")
-	add(1, "}")
+	for remaining, isLast := f.Upstreams, false; !isLast; remaining = remaining[1:] {
+		isLast = !hasNext || len(remaining) == 1
+		add(1, "forward . "+upstreamText(remaining)+" {")
+		add(2, "policy sequential")
+		add(2, "max_fails 2")
+		if !isLast {
+			add(2, nextOption)
+		}
+		add(1, "}")
+	}
 	if site.Prometheus != "" {
 		add(1, "prometheus "+Quote(site.Prometheus))
 	}
@@ -128,8 +142,9 @@ func isRendered(keys []Key, lines []string) bool {
 	// The version is unknown, so the block is rendered with each variant of the cache options that it contains.
 	sum := fingerprint(keys, content)
 	text := strings.Join(content, "\n")
+	hasNext := slices.Contains(content, nextOption)
 	return slices.ContainsFunc(everyCacheOptions(), func(cache []string) bool {
-		return strings.Contains(text, strings.Join(cache, "\n")) && renderWith(cache, f, site).sum == sum
+		return strings.Contains(text, strings.Join(cache, "\n")) && renderWith(cache, hasNext, f, site).sum == sum
 	})
 }
 
@@ -168,7 +183,7 @@ func inferSettings(keys []Key, lines []string) (f Forward, site Site) {
 			site.Bind = words[1:]
 		case words[0] == "prometheus":
 			site.Prometheus = strings.Join(words[1:], " ")
-		case words[0] == "forward":
+		case words[0] == "forward" && f.Upstreams == nil: // the first one has all upstreams
 			for _, text := range words {
 				if u, err := parseUpstream(text); err == nil {
 					f.Upstreams = append(f.Upstreams, u)

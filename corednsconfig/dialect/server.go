@@ -158,14 +158,23 @@ func (s *Server) parseCorefile(f Facts, proc process) error {
 		return badCorefile(s.Source, err)
 	}
 
-	if name, tag := imageOf(proc.container.Image); strings.Contains(name, "coredns") {
-		if v, err := corefile.ParseVersion(tag); err == nil {
-			s.Site.Version = v
-		}
-	}
+	s.Site.Version = versionIn(proc.container.Image)
 	s.MetricsPort = metricsPort(s.Site.Prometheus)
 	s.setReload(proc.isNodeCache())
 	return nil
+}
+
+// versionIn returns the version of CoreDNS that an image has at least, or the zero Version.
+func versionIn(image string) corefile.Version {
+	name, tag := imageOf(image)
+	tagged, _ := corefile.ParseVersion(tag) // any other tag is an unknown version
+	switch {
+	case strings.Contains(name, "coredns"):
+		return tagged
+	case strings.Contains(name, "k8s-dns-node-cache") && tagged.AtLeast(corefile.Version{Major: 1, Minor: 26, Patch: 5}):
+		return corefile.Version{Major: 1, Minor: 12, Patch: 2}
+	}
+	return corefile.Version{}
 }
 
 // allFiles returns the contents of the files that can be imported, and then the Corefile.

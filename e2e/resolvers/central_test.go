@@ -114,7 +114,8 @@ func TestCentralDNSHasNoDataForRewrittenQueries(t *testing.T) {
 }
 
 func TestCentralDNSWithUpstreams(t *testing.T) {
-	c := newCentralDNS(newNetwork(t), podResolver)
+	n := newNetwork(t)
+	c := newCentralDNS(n, append(n.failingServers("example.net"), podResolver)...)
 	targets, want := kindsOfNames()
 	c.publish(targets)
 	c.expect(want)

@@ -46,6 +46,7 @@ www  CNAME @
 mail MX    10 a.example.net.
 mail MX    20 b.example.net.
 blog A     203.0.113.81
+shop A     203.0.113.83
 v4   A     203.0.113.82
 v4   AAAA  2001:db8::82
 `
@@ -84,6 +85,16 @@ func newNetwork(t *testing.T) *network {
 		r.start(r.name, n.resolvers[r.name], r.config)
 	}
 	return n
+}
+
+// failingServers starts two servers. For the zone, the first responds with SERVFAIL, like an expired secondary, and the second with
+// REFUSED.
+func (n *network) failingServers(zone string) []string {
+	const expired, refusing = "10.53.0.18", "10.53.0.19"
+	root := fmt.Sprintf(`zone "." { type primary; file %q; notify no; };`, n.file(rootZone))
+	n.bind("expired", expired, root+fmt.Sprintf(`zone %q { type secondary; primaries { 10.53.0.20; }; };`, zone))
+	n.bind("refusing", refusing, root+fmt.Sprintf(`zone %q { type primary; file %q; allow-query { none; }; };`, zone, n.file(publicZone)))
+	return []string{expired, refusing}
 }
 
 // forEachZone formats each zone with the address of its name server.

@@ -108,6 +108,7 @@ view aliases {
 forward . /etc/resolv.conf {
     max_concurrent 1000
     prefer_udp
+    failover SERVFAIL REFUSED
     failfast_all_unhealthy_upstreams
 }
 {{- end }}
@@ -238,7 +239,9 @@ forward . 127.0.0.1:1053 {
 {{ include "central.origins" (dict "root" . "zones" (list ".")) }} {
     {{- include "central.commonPlugins" $ | nindent 4 }}
     {{- include "central.cache" (dict "root" . "longest" (max (int .Values.server.maxTTLSeconds) 30)) | nindent 4 }}
-    forward . {{ .Values.server.upstreams | join " " }}
+    forward . {{ .Values.server.upstreams | join " " }} {
+        failover SERVFAIL REFUSED
+    }
 }
 {{- else }}
 
