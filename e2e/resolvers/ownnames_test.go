@@ -91,6 +91,58 @@ spec:
 	p.expectQuiet()
 }
 
+// Only one of the servers in forward works.
+func TestForwardingChangesNoAnswerOfTheOwnZone(t *testing.T) {
+	const records = `
+---
+apiVersion: externaldns.k8s.io/v1alpha1
+kind: DNSEndpoint
+metadata: {name: own, namespace: default}
+spec:
+  endpoints: [{dnsName: sub.example.org, recordType: NS, targets: [ns.example.net]}]
+`
+	n := newNetwork(t)
+	values := "backend: {coredns: {forward: [" + strings.Join(append(n.failingServers("example.org"), publicServer), ", ") + "]}}\n" +
+		"externalDNS: {sources: [ingress, crd], managedRecordTypes: [A, CNAME, NS]}"
+	p := newPod(n, "own-names", twoZones+values, records)
+	p.publish(names{"a.b": "10.1.0.30", "api.shop": "10.1.0.31"})
+	for _, c := range []struct{ name, typ, want string }{
+		{"a.b", "A", "NOERROR aa A"},
+		{"a.b", "MX", "NOERROR aa"},
+		{"b", "A", "NOERROR aa"},
+		{"b", "MX", "NOERROR aa"},
+		{"missing", "A", "NXDOMAIN aa"},
+		{"www.sub", "A", "NOERROR"}, // a referral
+		{"www.sub", "MX", "NOERROR"},
+		{"shop", "A", "NOERROR aa rd A"}, // CoreDNS cannot restore RD in a forwarded answer
+	} {
+		for range 10 { // CoreDNS chooses the first server at random
+			query := new(dns.Msg).SetQuestion(qualified(c.name)+".", dns.StringToType[c.typ])
+			query.RecursionDesired = false
+			reply, _, err := (&dns.Client{Timeout: time.Minute}).ExchangeContext(t.Context(), query, nameServer+":53")
+			p.must(err)
+			if got := summary(reply); got != c.want {
+				t.Fatalf("%+v: got %s", c, reply)
+			}
+		}
+	}
+}
+
+// summary returns the code, the flags AA and RD, and the types in the answer.
+func summary(reply *dns.Msg) string {
+	text := dns.RcodeToString[reply.Rcode]
+	if reply.Authoritative {
+		text += " aa"
+	}
+	if reply.RecursionDesired {
+		text += " rd"
+	}
+	for _, record := range reply.Answer {
+		text += " " + dns.TypeToString[record.Header().Rrtype]
+	}
+	return text
+}
+
 // With views, the name in the zone's NS record does not exist.
 func TestImpliedWildcardsAreOnlyInOtherViews(t *testing.T) {
 	const views = `

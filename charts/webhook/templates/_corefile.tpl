@@ -1,15 +1,18 @@
 {{- /* CoreDNS's configuration. docs/design/resolvers.md has the reasons. */ -}}
 {{- define "webhook.corefile" -}}
 {{- if .coreDNS.forward }}
+{{ include "webhook.forwardedAnswers" .coreDNS }}
 {{ include "webhook.missingTypes" .coreDNS }}
+{{- include "webhook.zoneBlocks" (set (pick . "Values" "Release" "coreDNS") "port" 1058) }}
 {{- include "webhook.zoneBlocks" (set (pick . "Values" "Release" "coreDNS") "port" 1054) }}
 {{- end }}
 {{- include "webhook.zoneBlocks" (set (pick . "Values" "Release" "coreDNS") "port" 1053) }}
 {{- end }}
 
-{{- /* The blocks that answer from the zone files at .port. Only 1053 is for clients. */ -}}
+{{- /* The blocks that answer from the zone files at .port. Only 1053 is for clients, and 1058 forwards no missing name. */ -}}
 {{- define "webhook.zoneBlocks" -}}
 {{- $isForClients := eq .port 1053 -}}
+{{- $forwards := and .coreDNS.forward (ne .port 1058) -}}
 {{- range $i, $zone := .coreDNS.zones }}
 {{ $zone }}:{{ $.port }} {
     {{- if not $isForClients }}
@@ -44,15 +47,21 @@
     {{- end }}
     file /var/lib/spokedns-zones/db.{{ $zone }} {
         reload 200ms
-        {{- if $.coreDNS.forward }}
+        {{- if $forwards }}
         fallthrough
         {{- end }}
     }
-    {{- with $.coreDNS.forward }}
-    forward . {{ join " " . }} {
+    {{- if $forwards }}
+    # After NXDOMAIN, the zone decides: a name exists if there are names below it.
+    forward . 127.0.0.1:1057 {
+        max_fails 0
         max_concurrent 1000
+        read_timeout 5s
+        next NXDOMAIN
     }
-    {{- include "webhook.forwardedAnswers" . | nindent 4 }}
+    forward . 127.0.0.1:1058 {
+        max_fails 0
+    }
     {{- end }}
 }
 {{- end }}
@@ -70,31 +79,39 @@
     forward . /etc/resolv.conf {
         max_concurrent 1000
         prefer_udp
+        failover SERVFAIL REFUSED
         failfast_all_unhealthy_upstreams
     }
 }
 {{- end }}
 
-{{- /* The plugins for a block that has answers of the servers in forward. */ -}}
+{{- /* The block that queries the servers in forward. */ -}}
 {{- define "webhook.forwardedAnswers" -}}
-# Resolvers that follow a delegation request no recursion, and accept only authoritative answers.
-header {
-    query set rd
-    response set aa
-}
-# This stores nothing. It limits how long resolvers cache a missing name, which the cluster can publish at any time.
-cache {
-    success 1024 604800 0
-    denial 1024 5 0
-    servfail 0s
-    disable success
-    disable denial
+.:1057 {
+    bind 127.0.0.1
+    errors
+    # Resolvers that follow a delegation request no recursion, and accept only authoritative answers.
+    header {
+        query set rd
+        response set aa
+    }
+    # This stores nothing. It limits how long resolvers cache a missing record, which the cluster can publish at any time.
+    cache {
+        success 1024 604800 0
+        denial 1024 5 0
+        servfail 0s
+        disable success
+        disable denial
+    }
+    forward . {{ join " " .forward }} {
+        max_concurrent 1000
+        failover SERVFAIL REFUSED
+    }
 }
 {{- end }}
 
 {{- /* The blocks that forward the missing MX, TXT, CAA and SRV records of a name in the zone files. */ -}}
 {{- define "webhook.missingTypes" -}}
-{{- $servers := join " " .forward -}}
 {{- $types := "type() in ['MX', 'TXT', 'CAA', 'SRV']" -}}
 {{- range .zones }}
 # The zone's own records, or else the forwarded ones, or else the zone's NODATA.
@@ -106,17 +123,18 @@ cache {
     forward . 127.0.0.1:1054 {
         max_fails 0
         max_concurrent 1000
+        read_timeout 5s
         next_on_nodata
     }
     forward . 127.0.0.1:1055 {
         max_fails 0
         max_concurrent 1000
+        read_timeout 5s
         next NXDOMAIN
     }
     forward . 127.0.0.1:1054 {
         max_fails 0
     }
-    {{- include "webhook.forwardedAnswers" . | nindent 4 }}
 }
 {{- end }}
 # The forwarded records, or NXDOMAIN for an alias: a resolver would follow that for addresses, too. Other types are refused.
@@ -127,9 +145,13 @@ cache {
     }
     forward . 127.0.0.1:1056 {
         max_fails 0
+        read_timeout 5s
         next REFUSED
     }
-    forward . {{ $servers }}
+    forward . 127.0.0.1:1057 {
+        max_fails 0
+        read_timeout 5s
+    }
 }
 # NXDOMAIN if the forwarded name is missing or an alias, and otherwise REFUSED. Names such as those of DKIM keys have no addresses.
 .:1056 {
@@ -143,7 +165,9 @@ cache {
         rcode REFUSED
         fallthrough
     }
-    forward . {{ $servers }} {
+    forward . 127.0.0.1:1057 {
+        max_fails 0
+        read_timeout 5s
         next_on_nodata
     }
     forward . 127.0.0.1:1055 {
