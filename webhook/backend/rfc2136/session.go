@@ -250,6 +250,7 @@ func (a *answer) readNext(ctx context.Context) error {
 	if a.session.conn == nil {
 		return a.session.transportError(ctx, "read the answer of", net.ErrClosed)
 	}
+	acknowledge(a.session.conn.Conn)
 	stop := a.session.setDeadline(ctx)
 	defer stop()
 	return a.readMessage(ctx)
