@@ -194,10 +194,11 @@ func TestCoreDNSForwardsOnlyItsZones(t *testing.T) {
 	const servers = "9.9.9.9 10.0.0.53:5353 2001:db8::53 [2001:db8::54]:53"
 	values := shortValues + "backend: {coredns: {forward: ['" + strings.ReplaceAll(servers, " ", "', '") + "']}}"
 	corefile := get[corev1.ConfigMap](render(t, chartDir(t, "webhook"), valuesFile(t, values)), "ConfigMap", "edge-webhook").Data["Corefile"]
+	hasServers := strings.Contains(corefile, "forward . "+servers+" {")
 	corefile = regexp.MustCompile(`(?ms)^\S+ \{\n    bind 127.0.0.1\n.*?^\}`).ReplaceAllString(corefile, "") // clients cannot reach these
 	zones := slices.Compact(slices.Sorted(slices.Values(submatches(`(?m)^(\S+) \{$`, corefile))))
 	want := []string{".:1053", "example.net:1053", "example.org:1053"} // e2e/resolvers shows that clients cannot use the first one
-	if !slices.Equal(zones, want) || strings.Count(corefile, "forward . "+servers+" {") != 2 {
+	if !slices.Equal(zones, want) || !hasServers || strings.Count(corefile, "forward . 127.0.0.1:1057 {") != 2 {
 		t.Errorf("want two zones that forward to %s:\n%s", servers, corefile)
 	}
 }
