@@ -22,11 +22,11 @@ const zone = "example.org"
 // fake is a DNS server whose responses a test defines: any messages, or a closed connection.
 type fake struct {
 	*testing.T
-	addr   string
-	answer func(q *dns.Msg) []*dns.Msg // nil closes the connection
-	key    rfc2136.TSIG                // signs the responses, unless it is zero
-	signsWith string // the secret for responses that name their own key
-	ahead  time.Duration               // how far its clock is ahead
+	addr      string
+	answer    func(q *dns.Msg) []*dns.Msg // nil closes the connection
+	key       rfc2136.TSIG                // signs the responses, unless it is zero
+	signsWith string                      // the secret for responses that name their own key
+	ahead     time.Duration               // how far its clock is ahead
 
 	connected, maxConnected atomic.Int64 // current and maximum number of connections
 
