@@ -49,6 +49,27 @@ func startKnot(t *testing.T, c stack.KnotConfig) *dnsServer {
 	return &dnsServer{k.Addr, k.Key, c.Zones}
 }
 
+const smallZoneOptions = "allow-update { any; }; allow-transfer { any; }; max-records 43;"
+
+func startSmallKnot(t *testing.T) *dnsServer {
+	t.Helper()
+	return startKnot(t, stack.KnotConfig{Zones: []string{faultZone}, More: "    zone-max-size: 3000\n"})
+}
+
+// subject returns the server's first zone for the conformance suite.
+func (s *dnsServer) subject(t *testing.T) backendtest.Subject {
+	t.Helper()
+	return backendtest.Subject{Backend: s.open(t, rfc2136.Config{Timeout: backendTimeout}), Zone: s.zones[0]}
+}
+
+// manyZonesOn returns backendtest.Harness.Many for one of serversWithDefaults.
+func manyZonesOn(server string) func(*testing.T, []string) backend.Backend {
+	return func(t *testing.T, zones []string) backend.Backend {
+		t.Helper()
+		return serversWithDefaults()[server](t, zones).subject(t).Backend
+	}
+}
+
 // onBIND is a backend whose limits include BIND's default of max-records-per-type. The backend cannot know that setting, and must report
 // the server's refusal as it would report its own.
 type onBIND struct{ *rfc2136.Backend }
@@ -62,6 +83,12 @@ func (b onBIND) Limits() backend.Limits {
 func conformOnBIND(t *testing.T, n *stack.Named, c rfc2136.Config) {
 	t.Helper()
 	h := (&dnsServer{n.Addr, n.Key, zoneNames(conformanceZones)}).harness(c)
+	h.Small = func(t *testing.T) backendtest.Subject {
+		t.Helper()
+		_, s := startBIND(t, stack.NamedConfig{ZoneOptions: smallZoneOptions})
+		return s.subject(t)
+	}
+	h.Many = manyZonesOn("BIND")
 	fresh := h.Fresh
 	h.Fresh = func(t *testing.T) backendtest.Subject {
 		t.Helper()
@@ -154,13 +181,13 @@ func (s *dnsServer) requireTransfer(t *testing.T, zone string) {
 
 func TestRFC2136FullZoneKeepsItsNamesOnBIND(t *testing.T) {
 	t.Parallel()
-	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: "allow-update { any; }; allow-transfer { any; }; max-records 43;"})
+	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: smallZoneOptions})
 	checkFullZone(t, s, backend.Temporary)
 }
 
 func TestRFC2136FullZoneKeepsItsNamesOnKnot(t *testing.T) {
 	t.Parallel()
-	checkFullZone(t, startKnot(t, stack.KnotConfig{Zones: []string{faultZone}, More: "    zone-max-size: 3000\n"}), backend.Denied)
+	checkFullZone(t, startSmallKnot(t), backend.Denied)
 }
 
 func checkFullZone(t *testing.T, s *dnsServer, kind backend.Kind) {

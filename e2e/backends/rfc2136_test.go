@@ -53,7 +53,10 @@ func TestRFC2136ConformanceOnKnot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	conform(t, &dnsServer{k.Addr, k.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+	h := (&dnsServer{k.Addr, k.Key, zoneNames(conformanceZones)}).harness(rfc2136.Config{})
+	h.Small = func(t *testing.T) backendtest.Subject { return startSmallKnot(t).subject(t) }
+	h.Many = manyZonesOn("Knot")
+	backendtest.Run(t, h)
 }
 
 func TestRFC2136ConformanceOnPowerDNS(t *testing.T) {
@@ -62,7 +65,9 @@ func TestRFC2136ConformanceOnPowerDNS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	conform(t, &dnsServer{p.Addr, p.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+	h := (&dnsServer{p.Addr, p.Key, zoneNames(conformanceZones)}).harness(rfc2136.Config{})
+	h.Many = manyZonesOn("PowerDNS")
+	backendtest.Run(t, h)
 }
 
 func startNamed(t *testing.T, c stack.NamedConfig) *stack.Named {

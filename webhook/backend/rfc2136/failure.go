@@ -89,9 +89,9 @@ func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 	if before, after := u.records(); after > before {
 		switch code {
 		case wire.ServFail:
-			return fmt.Errorf("%w; the zone may be full (BIND's `max-records`)", s.responseError("update", code))
+			return mayBeFull{fmt.Errorf("%w; the zone may be full (BIND's `max-records`)", s.responseError("update", code))}
 		case wire.Refused:
-			return fmt.Errorf("%w, or the zone may be full (Knot's `zone-max-size`)", s.responseError("update", code))
+			return mayBeFull{fmt.Errorf("%w, or the zone may be full (Knot's `zone-max-size`)", s.responseError("update", code))}
 		}
 	}
 	return s.responseError("update", code)

@@ -1,6 +1,15 @@
 package rfc2136
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// mayBeFull is a refusal of new records that counts as backend.ErrFull. Servers have no response code of their own for that.
+type mayBeFull struct{ error }
+
+func (e mayBeFull) Unwrap() []error { return []error{e.error, backend.ErrFull} }
 
 // sortForRoom orders units for a zone that may be full: those that free room are first, and new names get what the published ones leave.
 func sortForRoom(units []*unit) {
