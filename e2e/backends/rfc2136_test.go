@@ -79,11 +79,6 @@ func startNamed(t *testing.T, c stack.NamedConfig) *stack.Named {
 	return n
 }
 
-func conform(t *testing.T, s *dnsServer, c rfc2136.Config) {
-	t.Helper()
-	backendtest.Run(t, s.harness(c))
-}
-
 func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
 	c.Timeout = backendTimeout
 	return backendtest.Harness{
