@@ -51,7 +51,7 @@ func TestPack(t *testing.T) {
 		}
 
 		rounds := Batches[int]{Room: room}.pack(units)
-		requests := slices.Concat(rounds[:]...)
+		requests := slices.Concat(rounds...)
 		least := fewestRequests(units, room)
 		if len(requests) > least+1 && len(requests)*100 > least*105 {
 			t.Fatalf("%d requests, the minimum is %d", len(requests), least)
