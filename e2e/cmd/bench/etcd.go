@@ -21,8 +21,7 @@ import (
 
 // etcd measures an etcd that syncs to disk.
 func (b *bench) etcd(ctx context.Context) ([]row, error) {
-	const gibibyte = 1 << 30
-	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{QuotaBytes: 8 * gibibyte})
+	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{})
 	if err != nil {
 		return nil, err
 	}
