@@ -116,7 +116,7 @@ func (a *applyCall) whyBlocked(result error) error {
 	case result == nil, p.isSettled:
 		return nil
 	case p.hasLostRecords:
-		return errors.New("not tried, because the new records could take the room of others that are being restored")
+		return errRestoring
 	}
 	all := backend.Errors(result)
 	last := all[len(all)-1]
@@ -242,6 +242,7 @@ func isMoreThanRenewal(c backend.Change) bool {
 // take several calls of Apply, each of which continues the search of the last one.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
+	a.holdForLostNames(time.Now())
 	lastSearch := a.attempts.searches[a.stage]
 	postponed := a.failPostponed(time.Now()) // units that have failed recently, and are not sent again yet
 	a.delivery = delivery{
@@ -259,6 +260,7 @@ func (a *applyCall) run(ctx, background context.Context, existing existingRecord
 	}
 	a.attempts.searches[a.stage] = nextSearch
 	a.noteFullZone()
+	a.noteLostNames(time.Now())
 	a.storeProgress()
 }
 
@@ -266,6 +268,7 @@ func (a *applyCall) run(ctx, background context.Context, existing existingRecord
 // pending.
 func (a *applyCall) decideUnits(existing existingRecords) {
 	a.existing = existing
+	a.attempts.capacity.peak = max(a.attempts.capacity.peak, existing.size())
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		for _, refused := range a.decideUnit(u) {
@@ -292,7 +295,7 @@ func (a *applyCall) remaining(units []string) []string {
 // fit returns how many of the pending units fit into the next request.
 func (a *applyCall) fit(units []string) int {
 	changes, growth, values := 0, 0, 0
-	room, maxValues := a.room(), batchLimit(a.backend.config.Provider, a.stage)
+	room, maxValues := a.room(), batchLimit(a.backend.config.Provider)
 	for i, name := range units {
 		u := a.pending[name]
 		changes, growth, values = changes+len(u.writes), growth+u.growth(), values+u.touchedValues()

@@ -21,7 +21,7 @@ const (
 type attempts struct {
 	searches [stages]search
 	failures map[string]failure // by unit
-	fullAt   int                // the number of records with which the zone last seemed full; 0: it never has
+	capacity capacity
 }
 
 // failure is the last error of a unit. The unit is not retried before until, unless other records are requested for it.

@@ -17,10 +17,10 @@ func zoneLimits(provider string) []int {
 	return nil
 }
 
-// batchLimit returns how many values one request of a stage may write or delete. Cloudflare's provider divides a larger request into
-// batches, and the first of them only delete. So names would have no answer until the batch with their new values.
-func batchLimit(provider string, s stage) int {
-	if provider == "cloudflare" && s != addingNames {
+// batchLimit returns how many values one request may write or delete. Cloudflare's provider divides a larger request into batches, and the
+// first of them only delete. So names would have no answer until the batch with their new values. It also goes on after a rejected batch.
+func batchLimit(provider string) int {
+	if provider == "cloudflare" {
 		return 200
 	}
 	return math.MaxInt

@@ -42,6 +42,8 @@ func suspectedGroup(units []string) group { return group{units: units, suspected
 type search struct {
 	groups   [][]string // parts of rejected requests
 	suspects []string   // units that were rejected alone, the least recently tried first
+	// wasOutage means that the service has rejected everything. A large request would then be wasted, and can cost a call for each change.
+	wasOutage bool
 }
 
 const (
@@ -66,7 +68,10 @@ func (d *delivery) run(units []string, last search) (next search) {
 	oldSuspects := d.fillQueue(units, last)
 	d.sendQueue()
 	untriedSuspects := d.sendSuspects(oldSuspects)
-	return search{groups: d.unsearchedGroups(), suspects: append(untriedSuspects, d.suspects...)}
+	return search{
+		groups: d.unsearchedGroups(), suspects: append(untriedSuspects, d.suspects...),
+		wasOutage: errors.Is(d.stopReason, errRejectsAll) || last.wasOutage && !d.delivered,
+	}
 }
 
 // fillQueue queues one group with the units that are not part of the last search, and behind it the groups of that search. The suspects of
@@ -91,7 +96,11 @@ func (d *delivery) fillQueue(units []string, last search) (suspects []string) {
 		d.queue = append(d.queue, suspectedGroup(takeAvailable(g)))
 	}
 	newUnits := takeAvailable(units)
-	d.queue = slices.Insert(d.queue, 0, group{units: newUnits})
+	first := []group{{units: newUnits}}
+	if last.wasOutage && len(newUnits) > sampleSize {
+		first = sample(newUnits)
+	}
+	d.queue = slices.Insert(d.queue, 0, first...)
 	return suspects
 }
 
@@ -168,7 +177,8 @@ func (d *delivery) sendGroup(g group) {
 		d.delivered = true
 		d.rejectedInARow = 0
 		d.singlesInARow = 0
-	} else {
+	}
+	if len(left) > 0 && err != nil {
 		d.rejectedInARow++
 	}
 

@@ -126,6 +126,9 @@ func kindOf(err error) backend.Kind {
 	if _, ok := errors.AsType[*protocolError](err); ok {
 		return backend.Rejected
 	}
+	if full, ok := errors.AsType[*fullError](err); ok && full.isCertain {
+		return backend.Rejected
+	}
 	var answered *statusError
 	if !errors.As(err, &answered) {
 		if rejectsClientCertificate(err) || apicall.Untrusted(err) {

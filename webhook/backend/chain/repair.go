@@ -231,7 +231,7 @@ func (r *repair) try(background context.Context, since time.Time) {
 		withdrawals = append(withdrawals, u.withdrawal...)
 	}
 	if len(withdrawals) > 0 && a.delivery.hasAnswer() {
-		r.call.attempts.fullAt = a.existing.size()
+		r.call.attempts.capacity.fullAt = a.existing.size()
 		left := r.send(background, withdrawals, a.existing, &attempts{}).pending
 		r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return len(u.withdrawal) > 0 && left[u.name] == nil })
 	}

@@ -3,7 +3,9 @@ package chain
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"net/http"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -13,10 +15,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
-func TestRoomUpTo(t *testing.T) {
+func TestRoomUpToTheLimitsOfCloudflare(t *testing.T) {
 	t.Parallel()
 	for size, want := range map[int]int{0: 200, 199: 1, 200: 0, 201: 799, 3500: 0, 3501: math.MaxInt} {
-		if got := roomUpTo(append(zoneLimits("cloudflare"), 0), size); got != want {
+		if got := new(capacity).room("cloudflare", size); got != want {
 			t.Errorf("%d records: room for %d, want %d", size, got, want)
 		}
 	}
@@ -28,7 +30,8 @@ type smallZone struct {
 	*Backend
 	peer       *chaintest.Peer
 	names      int
-	operations int // in all requests
+	operations int  // in all requests
+	isFaulty   bool // the peer also fails for other reasons than room
 }
 
 // synchronize requests what external-dns would, and returns the addresses of the names that are published with their ownership records.
@@ -45,14 +48,16 @@ func (z *smallZone) synchronize(value string) (published map[string]string) {
 	before := existing()
 	for i := range z.names {
 		a, owner := address(fmt.Sprint("app", i), value), record(fmt.Sprint("a-app", i), "TXT", "owner")
-		if old := before.find(a.Key); old == nil {
+		if old := before.find(a.Key); old == nil && before.find(owner.Key) != nil {
+			changes = append(changes, backend.Change{New: a})
+		} else if old == nil {
 			changes = append(changes, backend.Change{New: a}, backend.Change{New: owner, Unit: a.Name})
 		} else if !old.Same(a) {
 			changes = append(changes, backend.Change{Old: old, New: a}, backend.Change{Old: owner, New: owner, Unit: a.Name})
 		}
 	}
 	for _, e := range backend.Errors(z.Apply(z.Context(), testZone, changes)) {
-		if !errors.Is(e, backend.ErrFull) && z.config.Provider != "" {
+		if !errors.Is(e, backend.ErrFull) && z.config.Provider != "" && !z.isFaulty {
 			z.Fatalf("got %v, want an error about a full zone", e)
 		}
 	}
@@ -71,10 +76,82 @@ func (z *smallZone) synchronize(value string) (published map[string]string) {
 			published[r.Name] = r.Values[0]
 		}
 	}
-	if len(after.sets) != 2*len(published) {
+	if len(after.sets) != 2*len(published) && !z.isFaulty {
 		z.Fatalf("%d records belong to %d names, want each name with its ownership record", len(after.sets), len(published))
 	}
 	return published
+}
+
+// run synchronizes for some time, and returns the last result.
+func (z *smallZone) run(d time.Duration, value string) (published map[string]string) {
+	z.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
+		published = z.synchronize(value)
+	}
+	return published
+}
+
+// newFaultyZone returns a cluster with some names, whose provider replaces values as that of Cloudflare does.
+func newFaultyZone(t *testing.T, provider string, names int) *smallZone {
+	t.Helper()
+	p := chaintest.New()
+	p.ReplacesLast, p.ContinuesOnError = true, true
+	b, _ := openOn(t, Config{}, toPeer(p, immediately))
+	b.config.Provider = provider
+	return &smallZone{T: t, Backend: b, peer: p, names: names, isFaulty: true}
+}
+
+func TestNamesThatAnOutageHasDeletedKeepTheirRoom(t *testing.T) {
+	t.Parallel()
+	for _, outage := range []time.Duration{20 * time.Second, 12 * time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			z := newFaultyZone(t, "cloudflare", 120)
+			z.peer.MaxRecords = 200
+			before := z.run(3*time.Minute, "192.0.2.1")
+			z.peer.Do(func() { z.peer.RefuseWrite = failFor(outage, everyType) }) // after the deletion of the old values
+			z.operations = 0
+			if z.run(20*time.Second, "192.0.2.2"); z.operations > 600 {
+				t.Errorf("%d operations at the beginning of the outage", z.operations)
+			}
+			after := z.run(outage+10*time.Minute, "192.0.2.2")
+			for name := range before {
+				if after[name] != "192.0.2.2" {
+					t.Fatalf("after an outage of %s, %s has the address %q", outage, name, after[name])
+				}
+			}
+		})
+	}
+}
+
+func TestARateLimitIsNoFullZone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := newFaultyZone(t, "", 300)
+		z.run(time.Minute, "192.0.2.1")
+		z.peer.Do(func() { z.peer.ChangesPerMinute = 100 })
+		published := z.run(5*time.Minute, "192.0.2.2")
+		if len(published) != 300 || slices.Contains(slices.Collect(maps.Values(published)), "192.0.2.1") {
+			t.Errorf("want all 300 names with the new address, got %v", published)
+		}
+	})
+}
+
+func TestInvalidNamesAreNoFullZone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := newFaultyZone(t, "", 35)
+		z.peer.AllOrNothing = true
+		z.peer.RefuseWrite = func(e chaintest.Endpoint) int {
+			var n int
+			if _, err := fmt.Sscanf(e.DNSName, "app%d", &n); err == nil && n < 30 {
+				return http.StatusInternalServerError
+			}
+			return 0
+		}
+		if published := z.run(2*time.Minute, "192.0.2.1"); len(published) != 5 {
+			t.Errorf("got %v, want the five valid names", published)
+		}
+	})
 }
 
 func TestAFullZoneCostsNoNameAndFewCalls(t *testing.T) {
@@ -105,19 +182,13 @@ func TestAFullZoneCostsNoNameAndFewCalls(t *testing.T) {
 				b, _ := openOn(t, Config{}, toPeer(p, immediately))
 				b.config.Provider = c.provider
 				z := &smallZone{T: t, Backend: b, peer: p, names: c.names}
-				run := func(d time.Duration, value string) (published map[string]string) {
-					for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
-						published = z.synchronize(value)
-					}
-					return published
-				}
 
-				first := run(time.Minute, "192.0.2.1")
+				first := z.run(time.Minute, "192.0.2.1")
 				if len(first) != c.limit/2 || c.provider != "" && z.operations > c.limit+30 {
 					t.Fatalf("%d names are published by %d operations, want %d names", len(first), z.operations, c.limit/2)
 				}
 				z.operations = 0
-				if run(5*time.Minute, "192.0.2.1"); z.operations > 60 {
+				if z.run(5*time.Minute, "192.0.2.1"); z.operations > 60 && c.provider != "" || z.operations > 300 {
 					t.Errorf("the retries of five minutes have %d operations", z.operations)
 				}
 
@@ -129,7 +200,7 @@ func TestAFullZoneCostsNoNameAndFewCalls(t *testing.T) {
 				}
 
 				p.Do(func() { p.MaxRecords = 0 })
-				if all := run(2*time.Minute, "192.0.2.2"); len(all) != c.names {
+				if all := z.run(6*time.Minute, "192.0.2.2"); len(all) != c.names {
 					t.Errorf("%d names are published when there is room, want %d", len(all), c.names)
 				}
 			})

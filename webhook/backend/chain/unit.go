@@ -77,12 +77,13 @@ func (u *unit) describeMissing() string {
 	return strings.Join(out, " ")
 }
 
-// unfinishedChanges returns the changes that are not made yet, and the deletions that a repair may undo.
+// unfinishedChanges returns the changes that are not made yet, and those that a repair may undo.
 func (u *unit) unfinishedChanges() []backend.Change {
 	open := make([]backend.Change, 0, len(u.changes))
 	for _, c := range u.changes {
 		isSentDeletion := c.New == nil && u.replaced[c.Key()] != nil
-		if u.needs(c.Key()) || isSentDeletion {
+		isRefusedCreation := c.Old == nil && u.wasRefused
+		if u.needs(c.Key()) || isSentDeletion || isRefusedCreation {
 			open = append(open, c)
 		}
 	}

@@ -28,6 +28,8 @@ type Backend struct {
 	cancel   context.CancelFunc
 	applied  atomic.Bool // Apply was called. Until then, as in the command plan, no records are copied to excluded servers
 
+	refused sync.Map // by zone; see refusedIn
+
 	mu    sync.Mutex
 	zones map[string]*primaries
 }
@@ -152,10 +154,11 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	b.applied.Store(true)
 	doneWriting := b.listings.Writing(zone)
 	defer doneWriting()
-	units, errs := permittedUnits(b.limits, zone, changes)
-	sortForRoom(units)
-	errs = append(errs, b.primaries(zone).apply(ctx, units))
-	return errors.Join(errs...)
+	return b.refusedIn(zone).Apply(ctx, changes, func(string) string { return "" }, func(due []backend.Change) error {
+		units, errs := permittedUnits(b.limits, zone, due)
+		sortForRoom(units)
+		return errors.Join(append(errs, b.primaries(zone).apply(ctx, units))...)
+	})
 }
 
 // Close stops listings and attempts to restore servers, and closes the connections that no other backend uses. Apply still works afterwards

@@ -40,7 +40,7 @@ func (q queues) update(ctx context.Context, failed map[string]*failedUnit, ended
 	maps.DeleteFunc(q, func(c cause, _ *Retry) bool { return ended[c] || isShort(c) })
 	for c := range counts {
 		// Units that have not been attempted since the end of their cause get their turn first.
-		if !failedNow[c] || isShort(c) || q.isWaiting(c) || ended[c] && !c.isFull {
+		if !failedNow[c] || isShort(c) || q.isWaiting(c) || ended[c] && !c.isSurelyFull() {
 			continue
 		}
 		if q[c] == nil {

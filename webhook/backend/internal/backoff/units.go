@@ -214,11 +214,13 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 	maps.DeleteFunc(u.failed, func(_ string, f *failedUnit) bool { return now.Sub(f.requestedAt) > 2*MaxDelay })
 
 	ended := map[cause]bool{} // the causes that may no longer apply to other units
+	hasRoom := false
 	for _, unit := range backend.Units(changes) {
 		unitName := unit[0].Group()
 		err := errorOf(unit, byKey)
 		if err == nil {
 			u.noteSuccess(unit, ended)
+			hasRoom = hasRoom || backend.Growth(unit...) < 0 || unit[0].Old == nil && backend.Growth(unit...) > 0
 			continue
 		}
 		limit := longestDelayAfter(err)
@@ -234,15 +236,27 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 			f.existing[c.Key().Name] = existing(c.Key().Name)
 		}
 		f.err, f.failedAt, f.requestedAt = err, now, now
-		f.cause = cause{limit: limit, kind: backend.KindOf(err)}
-		if errors.Is(err, backend.ErrFull) {
-			f.cause = fullZone()
-		}
+		f.cause = causeOf(err, limit)
 		f.lengthenDelay(ctx)
 		u.failed[unitName] = f
 	}
+	if hasRoom {
+		u.forgetFullZone(ended, now)
+	}
 	if len(changes) > 0 {
 		u.queues.update(ctx, u.failed, ended, now)
+	}
+}
+
+// forgetFullZone ends the delays of the units that lacked room before a deletion or creation was made at the time now.
+func (u *Units) forgetFullZone(ended map[cause]bool, now time.Time) {
+	for _, f := range u.failed {
+		if f.cause.isFull {
+			ended[f.cause] = true
+			if f.failedAt.Before(now) {
+				delete(f.retries, f.cause)
+			}
+		}
 	}
 }
 
@@ -253,9 +267,6 @@ func (u *Units) noteSuccess(unit []backend.Change, ended map[cause]bool) {
 		if f.cause.kind == backend.Temporary {
 			u.Recoveries.note()
 		}
-	}
-	if backend.Growth(unit...) < 0 {
-		ended[fullZone()] = true
 	}
 	delete(u.failed, unit[0].Group())
 }

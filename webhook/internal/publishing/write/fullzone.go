@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -25,23 +26,49 @@ func (w *Writer) updateInFullZone(ctx context.Context, j *Job, zone *share.Zone,
 	_ = w.Report(updates.Entries, result, func(*Entry) string { return "the zone has no room for the name's other changes" })
 }
 
-// updatesWithoutGrowth returns copies of the updates that lack room, reduced so that they need none. It omits units that would not change.
+// updatesWithoutGrowth returns copies of the entries that lack room, reduced so that they need none. It omits units that would not change.
 func (o *Outcome) updatesWithoutGrowth(entries []*Entry) (updates []*Entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	changing := map[string]bool{}
+	units := map[string][]*Entry{}
 	for _, x := range entries {
-		if !o.entries[x].lacksRoom || x.Op() != "update" {
-			continue
-		}
-		update := *x
-		if update.New = withoutGrowth(zones.Stored(x.Old), x.New); update.New != nil {
-			updates = append(updates, &update)
-			changing[x.Unit] = changing[x.Unit] || !update.changesNothing()
-			o.unsure[x] = true
+		if o.entries[x].lacksRoom {
+			units[x.Unit] = append(units[x.Unit], x)
 		}
 	}
-	return slices.DeleteFunc(updates, func(x *Entry) bool { return !changing[x.Unit] })
+	for _, unit := range units {
+		if reduced := reduce(unit); slices.ContainsFunc(reduced, func(x *Entry) bool { return !x.changesNothing() }) {
+			updates = append(updates, reduced...)
+			for _, x := range unit {
+				o.unsure[x] = true
+			}
+		}
+	}
+	return updates
+}
+
+// reduce returns copies of those entries of a unit that need no room: its updates, and its change to another type if that is possible
+// with one address.
+func reduce(unit []*Entry) []*Entry {
+	var updates, others []*Entry
+	growth := 0
+	for _, x := range unit {
+		reduced := *x
+		if x.New != nil {
+			placeOfOne := &backend.RRset{Values: []string{""}}
+			reduced.New = withoutGrowth(cmp.Or(zones.Stored(x.Old), placeOfOne), x.New)
+		}
+		if x.Op() != "update" {
+			reduced.New = cmp.Or(reduced.New, x.New)
+			others, growth = append(others, &reduced), growth+backend.Growth(backend.Change{Old: zones.Stored(x.Old), New: reduced.New})
+		} else if reduced.New != nil {
+			updates = append(updates, &reduced)
+		}
+	}
+	if growth > 0 {
+		return updates
+	}
+	return append(updates, others...)
 }
 
 // withoutGrowth returns wanted with at most as many values as old, preferring those that exist. It returns nil if values would have to be

@@ -46,3 +46,17 @@ func TestAPublishedNameFollowsItsAddressInAFullZone(t *testing.T) {
 		})
 	}
 }
+
+func TestACNAMEBecomesOneOfItsAddressesInAFullZone(t *testing.T) {
+	alias, addresses := address("www", "lb.example.net"), address("www", "192.0.2.1")
+	alias.Type, addresses.Values = "CNAME", []string{"192.0.2.1", "192.0.2.2"}
+	w := newWriter(t, alias)
+	view := w.Zones.Views.All[0]
+	view.Backend = fullZone{view.Backend}
+	deletion := creation(w, alias)
+	deletion.Old, deletion.New = &alias, nil
+
+	if _, err := apply(t, w, deletion, creation(w, addresses)); err == nil || !exists(t, w, address("www", "192.0.2.1")) {
+		t.Errorf("got %v, want the first address to be published, and the second to wait", err)
+	}
+}
