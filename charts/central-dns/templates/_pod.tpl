@@ -63,10 +63,15 @@ the name of that volume. */ -}}
 {{- toYaml (set $annotations $key (list (get $annotations $key) (last .) | compact | join ",")) -}}
 {{- end }}
 
-{{- /* "true" if the cluster is known to have one node, which a PodDisruptionBudget would keep from being drained. EKS and GKE add a node
+{{- /* "true" if the cluster is known to have one node for pods, which a PodDisruptionBudget would keep from being drained. EKS and GKE add a node
 instead. Helm fails if it may not list nodes, so a chart that is installed alone, as by a tenant or by corednsconfig, does not try. */ -}}
 {{- define "central.hasSingleNode" -}}
 {{- if and (contains "spokedns/charts/" .Template.BasePath) (not (regexMatch "eks|gke" .Capabilities.KubeVersion.Version)) -}}
-{{- if eq (len ((lookup "v1" "Node" "" "").items | default list)) 1 -}}true{{- end -}}
+{{- $nodes := (lookup "v1" "Node" "" "").items | default list -}}
+{{- $workers := 0 -}}
+{{- range $nodes -}}
+{{- if not (contains "node-role.kubernetes.io/control-plane" (toJson (dig "spec" "taints" list .))) }}{{ $workers = add1 $workers }}{{ end -}}
+{{- end -}}
+{{- if or (eq (len $nodes) 1) (eq (int $workers) 1) -}}true{{- end -}}
 {{- end -}}
 {{- end }}
