@@ -97,6 +97,7 @@ type withViewDefaults struct{ *chain.Backend }
 func (b withViewDefaults) Limits() backend.Limits {
 	l := b.Backend.Limits()
 	l.DefaultTTL = 5 * time.Minute
+	l.MaxValues = 100 // BIND's default
 	l.SetIDs = false
 	l.Attrs = nil
 	return l

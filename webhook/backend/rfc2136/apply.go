@@ -158,6 +158,14 @@ func (r *run) tryAdd(u *unit, capacity int) (excess int, err error) {
 // send sends an UPDATE message and returns the response code.
 func (s *session) send(ctx context.Context, m *wire.Update) (wire.Rcode, error) {
 	defer s.giveBack()
+	// The connection is borrowed first, so that no caller waits for one while it keeps others from sending.
+	if err := s.connect(ctx); err != nil {
+		return 0, err
+	}
+	if s.server.route.updating.Acquire(ctx, 1) != nil {
+		return 0, context.Cause(ctx)
+	}
+	defer s.server.route.updating.Release(1)
 	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return m.Message(b, id), nil })
 	if err != nil {
 		return 0, err

@@ -45,6 +45,7 @@ type route struct {
 	outages
 
 	connecting *semaphore.Weighted // serializes the replacement of queries
+	updating   *semaphore.Weighted // limits the updates that run at once
 
 	mu      sync.Mutex
 	queries *queryConn       // nil: not connected
@@ -64,7 +65,13 @@ func (p *Pool) routeTo(addr string, c Config, timeout time.Duration) *route {
 	}
 	key := routeKey{addr, c.TLS, fmt.Sprintf("%#v", c.GSSTSIG), c.ActiveDirectory, timeout}
 	if p.routes[key] == nil {
-		p.routes[key] = &route{lender: p.lenders[addr], connecting: semaphore.NewWeighted(1), users: map[*server]bool{}}
+		updates := int64(maxLent)
+		if c.ActiveDirectory == samba { // it has one transaction for all zones, and fails an update during another one
+			updates = 1
+		}
+		p.routes[key] = &route{
+			lender: p.lenders[addr], connecting: semaphore.NewWeighted(1), updating: semaphore.NewWeighted(updates), users: map[*server]bool{},
+		}
 	}
 	return p.routes[key]
 }
