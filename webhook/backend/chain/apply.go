@@ -268,7 +268,7 @@ func (a *applyCall) run(ctx, background context.Context, existing existingRecord
 // pending.
 func (a *applyCall) decideUnits(existing existingRecords) {
 	a.existing = existing
-	a.attempts.capacity.peak = max(a.attempts.capacity.peak, existing.size())
+	a.attempts.capacity.noteSize(existing.size())
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		for _, refused := range a.decideUnit(u) {
@@ -295,7 +295,8 @@ func (a *applyCall) remaining(units []string) []string {
 // fit returns how many of the pending units fit into the next request.
 func (a *applyCall) fit(units []string) int {
 	changes, growth, values := 0, 0, 0
-	room, maxValues := a.room(), batchLimit(a.backend.config.Provider)
+	known := &a.attempts.capacity
+	room, maxValues := a.room(), batchLimit(a.backend.config.Provider, a.stage, known.peak-known.first)
 	for i, name := range units {
 		u := a.pending[name]
 		changes, growth, values = changes+len(u.writes), growth+u.growth(), values+u.touchedValues()

@@ -9,10 +9,19 @@ import (
 // capacity is what listings and refusals have shown of the number of records that a zone can have. Providers respond in the same way to a
 // full zone, an invalid record and a rate limit, so it is only a guess.
 type capacity struct {
-	peak    int                  // the largest size that the zone has had
-	fullAt  int                  // the size with which it last seemed full; 0: it never has
-	refused map[string]int       // by unit: the size that the zone would have had, when the unit was first refused
-	lost    map[string]time.Time // by name: when it was last requested, if a request has left it without records
+	isListed bool
+	first    int                  // the size in the first listing
+	peak     int                  // the largest size that the zone has had
+	fullAt   int                  // the size with which it last seemed full; 0: it never has
+	refused  map[string]int       // by unit: the size that the zone would have had, when the unit was first refused
+	lost     map[string]time.Time // by name: when it was last requested, if a request has left it without records
+}
+
+func (c *capacity) noteSize(size int) {
+	if !c.isListed {
+		c.isListed, c.first = true, size
+	}
+	c.peak = max(c.peak, size)
 }
 
 // room returns how many records a zone of this size can get before it passes a possible limit.

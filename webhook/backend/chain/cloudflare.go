@@ -19,11 +19,16 @@ func zoneLimits(provider string) []int {
 
 // batchLimit returns how many values one request may write or delete. Cloudflare's provider divides a larger request into batches, and the
 // first of them only delete. So names would have no answer until the batch with their new values. It also goes on after a rejected batch.
-func batchLimit(provider string) int {
-	if provider == "cloudflare" {
-		return 200
+// So after a start, which may find the zone full, requests with new names only grow with the records that the zone has gained.
+func batchLimit(provider string, s stage, gained int) int {
+	const batch = 200
+	switch {
+	case provider != "cloudflare":
+		return math.MaxInt
+	case s == addingNames:
+		return min(batch, minChanges+maxGrowth*gained)
 	}
-	return math.MaxInt
+	return batch
 }
 
 // touchedValues returns how many values the unit's writes create, delete or write again.

@@ -123,6 +123,22 @@ func TestNamesThatAnOutageHasDeletedKeepTheirRoom(t *testing.T) {
 	}
 }
 
+// The listing lacks some records, so the zone is full at a size that is no known limit.
+func TestARestartInAFullZoneCostsFewCalls(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := newFaultyZone(t, "cloudflare", 600)
+		z.peer.MaxRecords = 301
+		z.run(time.Minute, "192.0.2.1")
+		z.Backend, _ = openOn(t, Config{}, toPeer(z.peer, immediately))
+		z.config.Provider, z.operations = "cloudflare", 0
+		const forUpdates = 2 * 150
+		if published := z.run(time.Minute, "192.0.2.2"); len(published) != 150 || z.operations > forUpdates+100 {
+			t.Errorf("%d names are published after %d operations", len(published), z.operations)
+		}
+	})
+}
+
 func TestARateLimitIsNoFullZone(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
