@@ -148,6 +148,7 @@ func TestImpliedWildcardsAreOnlyInOtherViews(t *testing.T) {
 	const views = `
 externalDNS: {sources: [ingress, gateway-httproute]}
 config:
+  names: {fromCertificates: true} # otherwise, no view has them
   views:
     public: {backend: {rfc2136: null, memory: {}}, rules: [{action: rewrite, target: firewall}]}
     internal:

@@ -82,6 +82,7 @@ func documentedCluster(t *testing.T) *stack.APIServer {
 func run(t *testing.T, api *stack.APIServer, script string) {
 	t.Helper()
 	home := t.TempDir()
+	script = strings.ReplaceAll(script, " charts/nameserver ", " charts/nameserver --set check.enabled=false ") // no node could run the Job
 	cmd := exec.CommandContext(t.Context(), "sh", "-e", "-c", script)
 	cmd.Dir = stack.Root()
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+api.Kubeconfig, "PATH="+filepath.Join(stack.Root(), ".tools")+":"+os.Getenv("PATH"),
