@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -52,7 +53,7 @@ type applier struct {
 
 func (a *applier) applyIn(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) error {
 	done := a.synchronization.Applying()
-	result, err := a.apply(ctx, scope, parts)
+	result, err := a.apply(backend.WithCallStart(ctx), scope, parts)
 	done(result)
 	a.metrics.ended("apply", err)
 	return err

@@ -74,7 +74,7 @@ func (b *Backend) applyInStages(ctx context.Context, zone string, due, all []bac
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	began := backend.CallStart(ctx)
 	var errs []error
 	var blocked error
 	for s, changes := range byStage(due) {
@@ -153,7 +153,7 @@ type applyCall struct {
 	filter   *filter
 	all      []backend.Change
 	stage    stage
-	began    time.Time       // when the caller has called Apply
+	began    time.Time       // see backend.CallStart
 	delayed  map[string]bool // units of the caller that are not due, or are in another stage
 	attempts *attempts       // what earlier calls have found out about failing units
 	// stop ends the caller's context: the caller returns, and no further changes are sent.
