@@ -20,8 +20,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
-const faultZone = "fault.example.org"
-
 // startBIND starts a BIND that serves faultZone.
 func startBIND(t *testing.T, c stack.NamedConfig) (*stack.Named, *dnsServer) {
 	t.Helper()

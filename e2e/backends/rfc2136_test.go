@@ -79,6 +79,90 @@ func startNamed(t *testing.T, c stack.NamedConfig) *stack.Named {
 	return n
 }
 
+const faultZone = "fault.example.org"
+
+// serversWithDefaults returns, by name, functions that start a server with its default limits.
+func serversWithDefaults() map[string]func(t *testing.T, zones []string) *dnsServer {
+	return map[string]func(t *testing.T, zones []string) *dnsServer{
+		"BIND": func(t *testing.T, zones []string) *dnsServer {
+			t.Helper()
+			n := startNamed(t, stack.NamedConfig{Zones: zones})
+			return &dnsServer{n.Addr, n.Key, zones}
+		},
+		"Knot": func(t *testing.T, zones []string) *dnsServer {
+			t.Helper()
+			return startKnot(t, stack.KnotConfig{Zones: zones})
+		},
+		"PowerDNS": func(t *testing.T, zones []string) *dnsServer {
+			t.Helper()
+			p, err := stack.ForTest(t).PowerDNS(t.Context(), "", zones...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return &dnsServer{p.Addr, p.Key, zones}
+		},
+	}
+}
+
+func startKnot(t *testing.T, c stack.KnotConfig) *dnsServer {
+	t.Helper()
+	k, err := stack.ForTest(t).Knot(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &dnsServer{k.Addr, k.Key, c.Zones}
+}
+
+const smallZoneOptions = "allow-update { any; }; allow-transfer { any; }; max-records 43;"
+
+func startSmallKnot(t *testing.T) *dnsServer {
+	t.Helper()
+	return startKnot(t, stack.KnotConfig{Zones: []string{faultZone}, More: "    zone-max-size: 3000\n"})
+}
+
+// subject returns the server's first zone for the conformance suite.
+func (s *dnsServer) subject(t *testing.T) backendtest.Subject {
+	t.Helper()
+	return backendtest.Subject{Backend: s.open(t, rfc2136.Config{Timeout: backendTimeout}), Zone: s.zones[0]}
+}
+
+// manyZonesOn returns backendtest.Harness.Many for one of serversWithDefaults.
+func manyZonesOn(server string) func(*testing.T, []string) backend.Backend {
+	return func(t *testing.T, zones []string) backend.Backend {
+		t.Helper()
+		return serversWithDefaults()[server](t, zones).subject(t).Backend
+	}
+}
+
+// onBIND is a backend whose limits include BIND's default of max-records-per-type. The backend cannot know that setting, and must report
+// the server's refusal as it would report its own.
+type onBIND struct{ *rfc2136.Backend }
+
+func (b onBIND) Limits() backend.Limits {
+	limits := b.Backend.Limits()
+	limits.MaxValues = 100
+	return limits
+}
+
+func conformOnBIND(t *testing.T, n *stack.Named, c rfc2136.Config) {
+	t.Helper()
+	h := (&dnsServer{n.Addr, n.Key, zoneNames(conformanceZones)}).harness(c)
+	h.Small = func(t *testing.T) backendtest.Subject {
+		t.Helper()
+		small := startNamed(t, stack.NamedConfig{Zones: []string{faultZone}, ZoneOptions: smallZoneOptions})
+		return (&dnsServer{small.Addr, small.Key, []string{faultZone}}).subject(t)
+	}
+	h.Many = manyZonesOn("BIND")
+	fresh := h.Fresh
+	h.Fresh = func(t *testing.T) backendtest.Subject {
+		t.Helper()
+		subject := fresh(t)
+		subject.Backend = onBIND{subject.Backend.(*rfc2136.Backend)}
+		return subject
+	}
+	backendtest.Run(t, h)
+}
+
 func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
 	c.Timeout = backendTimeout
 	return backendtest.Harness{

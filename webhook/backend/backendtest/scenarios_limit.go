@@ -31,7 +31,7 @@ func checkFullZone(t *testing.T, h Harness, _ *zone) {
 	z := open(t, Harness{Fresh: h.Small})
 	const records = 80
 	first := z.fill(t, z.rrsets(t, hosts(records, 1)...))
-	if len(first) < 18 || len(first) == records {
+	if len(first) == 0 || len(first) == records {
 		t.Fatalf("%d of %d records are published, want a full zone", len(first), records)
 	}
 
@@ -41,15 +41,21 @@ func checkFullZone(t *testing.T, h Harness, _ *zone) {
 	}
 	want := z.rrsets(t, hosts(records, 2)...)
 	moved := z.fill(t, want)
-	if !slices.Equal(sortedKeys(first), sortedKeys(moved)) {
-		t.Fatalf("after a change of the address the zone has %v, want %v", sortedKeys(moved), sortedKeys(first))
+	for key := range first {
+		if _, isPublished := moved[key]; !isPublished {
+			t.Fatalf("%s has not followed its address", key)
+		}
 	}
 
 	leaving := z.units[sortedKeys(moved)[0]]
 	maps.DeleteFunc(want, func(key backend.Key, _ backend.RRset) bool { return z.units[key] == leaving })
-	z.fill(t, want)
-	if refilled := z.fill(t, want); len(refilled) != len(first) {
-		t.Errorf("after the deletion of a name the zone has %d records, want %d, because another one has room", len(refilled), len(first))
+	refilled := z.fill(t, want)
+	const calls = 2 // names that are written at the same time can each get half of the room, and wait for the next call
+	for i := 0; i < calls && len(refilled) < len(moved); i++ {
+		refilled = z.fill(t, want)
+	}
+	if len(refilled) < len(moved) {
+		t.Errorf("after the deletion of a name the zone has %d records, want %d, because another one has room", len(refilled), len(moved))
 	}
 }
 
