@@ -188,7 +188,8 @@ func (s *session) request(ctx context.Context, build buildMessage) (*answer, err
 		}
 
 		// Windows sends an unsigned rejection if it has deleted the GSS context. One new key shows whether that is the cause.
-		needsNewKey := reused && !s.conn.renewedAfterRejection && a.unsignedRejection
+		// There is no connection if ctx has ended together with the response.
+		needsNewKey := reused && a.unsignedRejection && s.conn != nil && !s.conn.renewedAfterRejection
 		if !needsNewKey {
 			return a, nil
 		}
