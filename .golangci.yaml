@@ -42,12 +42,12 @@ linters:
             - {pkg: golang.org/x/exp, desc: "use the standard library"}
             - {pkg: math/rand$, desc: "use math/rand/v2"}
         yaml:
-          files: ["**/*.go", "!**/program/yamltext/*.go", "!$test"]
-          deny: [{pkg: github.com/goccy/go-yaml/parser, desc: "use program/yamltext, which limits the input"}]
+          files: ["**/*.go", "!**/internal/yamltext/*.go", "!$test"]
+          deny: [{pkg: github.com/goccy/go-yaml/parser, desc: "use internal/yamltext, which limits the input"}]
         setting:
-          files: ["**/webhook/setting/**", "!$test"]
+          files: ["**/internal/setting/**", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/program/secret]
+          allow: [github.com/spokedns/spokedns/internal/secret]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "setting is the lowest layer"}]
         backend:
           files: ["**/webhook/backend/*.go", "!$test"]
@@ -72,13 +72,13 @@ linters:
             - github.com/spokedns/spokedns/webhook/backend/rfc2136/internal
           deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "backends must not import each other"}]
         clienttls:
-          files: ["**/webhook/clienttls/*.go", "!$test"]
+          files: ["**/webhook/backend/clienttls/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/spokedns/spokedns/webhook/setting, github.com/spokedns/spokedns/program/textfile]
+          allow: [$gostd, github.com/spokedns/spokedns/internal/setting, github.com/spokedns/spokedns/internal/textfile]
         program:
-          files: ["**/program/*.go", "!$test"]
+          files: ["**/internal/program/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/program/grant, github.com/spokedns/spokedns/program/secret, github.com/spokedns/spokedns/internal/plaintext]
+          allow: [github.com/spokedns/spokedns/internal/grant, github.com/spokedns/spokedns/internal/secret, github.com/spokedns/spokedns/internal/plaintext]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "all programs import this package, so it must not import them"}]
         detect:
           files: ["**/ipcontroller/detect/**/*.go", "**/ipcontroller/detect/*.go", "!$test"]
@@ -88,7 +88,7 @@ linters:
         wanip:
           files: ["**/ipcontroller/wanip/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/listwatch, github.com/spokedns/spokedns/internal/sleep]
+          allow: [github.com/spokedns/spokedns/internal/listwatch, github.com/spokedns/spokedns/internal/sleep]
           deny:
             - {pkg: github.com/spokedns/spokedns, desc: "a contract package must not depend on a program"}
         listwatch:
@@ -105,14 +105,14 @@ linters:
             - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
             - {pkg: github.com/spokedns/spokedns/zonecontroller, desc: "use zonesource/follow to read DNSZones"}
         ownership:
-          files: ["**/webhook/ownership/*.go", "!$test"]
+          files: ["**/internal/ownership/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/webhook/setting, github.com/spokedns/spokedns/internal/ownername]
+          allow: [github.com/spokedns/spokedns/internal/setting, github.com/spokedns/spokedns/internal/ownername]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "ownership works only with names and TXT values"}]
         page:
           files: ["**/ipcontroller/page/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/program/look]
+          allow: [github.com/spokedns/spokedns/internal/look]
           deny:
             - {pkg: github.com/spokedns/spokedns, desc: "the page renders only the data that its caller passes"}
             - {pkg: k8s.io, desc: "the page renders only the data that its caller passes"}
@@ -153,7 +153,7 @@ linters:
             - github.com/spokedns/spokedns/corednsconfig/api
             - github.com/spokedns/spokedns/corednsconfig/internal/quickcheck
             - github.com/spokedns/spokedns/internal/rbac
-            - github.com/spokedns/spokedns/program/textfile
+            - github.com/spokedns/spokedns/internal/textfile
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
         helm:
           files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/e2e/release/dist/*.go", "!$test"]
@@ -171,8 +171,8 @@ linters:
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/webhook/backend
-            - github.com/spokedns/spokedns/webhook/setting
-            - github.com/spokedns/spokedns/webhook/clienttls
+            - github.com/spokedns/spokedns/internal/setting
+            - github.com/spokedns/spokedns/webhook/backend/clienttls
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook, desc: "zonecontroller may import only the webhook's DNS packages"}
             - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
@@ -197,17 +197,17 @@ linters:
             - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a package may import only lower layers"}
             - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
         zonesource:
-          files: ["**/webhook/zonesource/*.go", "!$test"]
+          files: ["**/webhook/claim/zonesource/*.go", "!$test"]
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
             - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/listwatch, desc: "zonesource/follow reads the objects and passes them"}
+            - {pkg: github.com/spokedns/spokedns/internal/listwatch, desc: "zonesource/follow reads the objects and passes them"}
             - {pkg: k8s.io/client-go, desc: "zonesource/follow reads the objects and passes them"}
             - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         zonefollow:
-          files: ["**/webhook/zonesource/follow/*.go", "!$test"]
+          files: ["**/webhook/claim/zonesource/follow/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/webhook/zonesource]
+          allow: [github.com/spokedns/spokedns/webhook/claim/zonesource]
           deny: [{pkg: github.com/spokedns/spokedns/webhook, desc: "zonesource is the only webhook package that follow may import"}]
         policy:
           files: ["**/webhook/policy/*.go", "!$test"]
@@ -227,35 +227,35 @@ linters:
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
             - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "view must not depend on how claims are read"}
-            - {pkg: github.com/spokedns/spokedns/webhook/zonesource/follow, desc: "view must not depend on how DNSZones are read"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/claim/zonesource/follow, desc: "view must not depend on how DNSZones are read"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
         publishing:
-          files: ["**/webhook/internal/publishing/*/*.go", "!$test"]
+          files: ["**/webhook/view/*/*.go", "!$test"]
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a part must not know the Provider"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
         names:
           files: ["**/webhook/page/*.go", "!$test"]
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
             - {pkg: k8s.io/client-go, desc: "the page renders only the data of its source"}
         extdns:
           files: ["**/webhook/extdns/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/program/secret]
+          allow: [github.com/spokedns/spokedns/internal/secret]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the protocol must not depend on a provider"}]
         config:
           files: ["**/webhook/config/*.go", "!$test"]
-          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}]
+          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}]
         commands:
-          files: ["**/webhook/internal/command/*/*.go", "!$test"]
+          files: ["**/webhook/command/*/*.go", "!$test"]
           list-mode: lax
           allow:
-            - github.com/spokedns/spokedns/webhook/internal/command/internal
+            - github.com/spokedns/spokedns/webhook/command/internal
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
-            - {pkg: github.com/spokedns/spokedns/webhook/internal/command/, desc: "commands must not import each other"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/command/, desc: "commands must not import each other"}
     errcheck:
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln, (io.Closer).Close]
     forbidigo:
@@ -263,7 +263,7 @@ linters:
       forbid:
         - pattern: '^yaml\.(Unmarshal|UnmarshalWithOptions|NewDecoder)$'
           pkg: '^github\.com/goccy/go-yaml$'
-          msg: "use program/yamltext, which limits the input"
+          msg: "use internal/yamltext, which limits the input"
         - {pattern: '^(\w+\.)+Skip(f|Now)?$', msg: "a test must fail if a program that it needs is missing"}
         - {pattern: '^log\.(Print|Fatal|Panic).*$', msg: "use log/slog, or return the error to main"}
         - {pattern: '^os\.Exit$', msg: "only main may exit"}
@@ -292,7 +292,7 @@ linters:
   exclusions:
     rules:
       - {path: main\.go, linters: [forbidigo], text: os\.Exit}
-      - {path: (_test\.go|program/yamltext/), linters: [forbidigo], text: program/yamltext}
+      - {path: (_test\.go|internal/yamltext/), linters: [forbidigo], text: internal/yamltext}
       # Tests have globals for shared servers, for flags that update golden files, and for tables of cases.
       - {path: (_test\.go|backendtest/), linters: [gochecknoglobals, noctx, unparam]}
       # The stack stops its own processes, so they need no context.

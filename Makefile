@@ -172,7 +172,7 @@ PARALLEL := -p $$(($$(nproc) + 1))
 
 # The slowest packages come first, so that no core is idle at the end.
 UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./ipcontroller \
-         ./webhook/internal/cli ./webhook/internal/simulation/... ./webhook/backend/... ./webhook/internal/server ./...
+         ./webhook/command/cli ./webhook/simulation/... ./webhook/backend/... ./webhook/server ./...
 
 # The cache of test results does not notice another seed.
 UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
@@ -342,13 +342,13 @@ SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllPrope
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
-	@go test -vet=off -c -o bin/simulation ./webhook/internal/simulation
+	@go test -vet=off -c -o bin/simulation ./webhook/simulation
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
 	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES) SIMULATIONS='$(SIMULATIONS)'"; \
 	  results=$$(mktemp); trap 'rm -f "$$results"' EXIT; status=0; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
 	  xargs -r -t -L 1 -P $$(nproc) bin/simulation -results="$$results" -test.timeout=30m \
-	    -test.run $(call select,$(SIMULATIONS),webhook/internal/simulation) || status=$$?; \
+	    -test.run $(call select,$(SIMULATIONS),webhook/simulation) || status=$$?; \
 	  bin/simulation -results="$$results" -first=$$first -histories=$(HISTORIES) -verdict $(SIMULATIONS); exit $$status
 	$(call elapsed,$(HISTORIES) histories of each kind are accepted)
 
@@ -361,12 +361,12 @@ CACHE_HISTORIES ?= 1000
 .PHONY: simulate-caches
 simulate-caches: ## Run CACHE_HISTORIES random histories with caches and narrow permissions (SEED=n: the first seed, by default random)
 	$(call heading,simulation of caches)
-	go test -vet=off ./webhook/internal/simulation/manyspokes -timeout=0 -histories=$(CACHE_HISTORIES) \
+	go test -vet=off ./webhook/simulation/manyspokes -timeout=0 -histories=$(CACHE_HISTORIES) \
 	  -first=$(or $(SEED),$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')) \
-	  -run $(call select,TestRandomChangesArriveDespiteCaches,webhook/internal/simulation/manyspokes)
+	  -run $(call select,TestRandomChangesArriveDespiteCaches,webhook/simulation/manyspokes)
 	$(call elapsed,$(CACHE_HISTORIES) histories with caches have passed)
 
-EDITED := webhook/internal/simulation zonecontroller/controller corednsconfig/controller
+EDITED := webhook/simulation zonecontroller/controller corednsconfig/controller
 .PHONY: edits
 edits: ## Apply and revert all generated edits of configuration, objects and values for joining (SEED=n: other typing errors)
 	$(call heading,edits)
@@ -390,7 +390,7 @@ new-seeds: ## Run the property tests, simulate, edits and compare with new rando
 	    RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
 
 MUTANTS   ?= 100
-DECISIONS := $(addprefix webhook/,policy internal/decision internal/publishing/deletion internal/publishing/zones ownership) \
+DECISIONS := webhook/policy webhook/view/deletion webhook/view/zones internal/ownership \
              zonecontroller/content
 .PHONY: mutants
 mutants: ## Count how many small mistakes in decisions their package's tests notice, in about ten seconds each

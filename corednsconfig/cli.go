@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/internal/authority"
 	"github.com/spokedns/spokedns/corednsconfig/internal/etcdmember"
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 const about = `Make every cluster of a landscape forward its base domain to the central DNS.

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/install"
 	"github.com/spokedns/spokedns/internal/rbac"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // newInstaller returns an engine with these options for the specified chart, or for the one in this program.

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/etcdlint"
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // version is set by the release build: -ldflags "-X main.version=v1.2.3".

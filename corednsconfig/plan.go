@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 	"github.com/spokedns/spokedns/internal/kubectl"
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // planCommand prints the changes to one cluster.

@@ -16,9 +16,9 @@ import (
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/kubectl"
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/retire"
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/program"
 )
 
 // removeCommand deletes DNSForwardings, and waits until their forwarding rules are removed. If the controller is

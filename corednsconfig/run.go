@@ -27,9 +27,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/rbac"
-	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/program/status"
+	"github.com/spokedns/spokedns/internal/status"
 )
 
 // runCommand runs the controller.

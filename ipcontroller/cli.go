@@ -7,9 +7,9 @@ import (
 	"io"
 	"os"
 
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/internal/updateurl"
-	"github.com/spokedns/spokedns/program"
 )
 
 const about = `Find out the site's public addresses, and keep them in a ConfigMap.

@@ -16,12 +16,12 @@ import (
 	eventsclient "k8s.io/client-go/kubernetes/typed/events/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/election"
+	"github.com/spokedns/spokedns/internal/httpserver"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/internal/updateurl"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/program/election"
-	"github.com/spokedns/spokedns/program/httpserver"
 )
 
 // controller is a running replica.

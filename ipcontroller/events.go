@@ -17,9 +17,9 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	eventsclient "k8s.io/client-go/kubernetes/typed/events/v1"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/program/secret"
 )
 
 const (

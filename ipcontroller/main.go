@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"github.com/spokedns/spokedns/internal/interrupt"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // version is set by the release build: -ldflags "-X main.version=v1.2.3".

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/spokedns/spokedns/program/httpserver"
+	"github.com/spokedns/spokedns/internal/httpserver"
 )
 
 // handler serves the web page, the probes and the metrics. All replicas respond, with the state that they read from the ConfigMap.

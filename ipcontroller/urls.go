@@ -5,10 +5,10 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/ipcontroller/internal/updateurl"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/program"
 )
 
 // newCallers returns a Caller for each update URL.

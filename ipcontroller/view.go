@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/look"
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/program/look"
 )
 
 func (p *controller) page(w http.ResponseWriter, _ *http.Request) {

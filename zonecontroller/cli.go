@@ -1,6 +1,6 @@
 package main
 
-import "github.com/spokedns/spokedns/program"
+import "github.com/spokedns/spokedns/internal/program"
 
 const about = `Zones and records as Kubernetes objects, on BIND, Knot DNS and similar servers.
 

@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/zonefile"
 )

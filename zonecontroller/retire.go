@@ -10,8 +10,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/retire"
-	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 

@@ -18,8 +18,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/program/status"
+	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/status"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/controller"

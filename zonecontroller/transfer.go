@@ -7,11 +7,11 @@ import (
 	"net"
 	"slices"
 
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/internal/zonetext"
-	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
-	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/seed"
 )

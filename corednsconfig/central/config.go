@@ -7,9 +7,9 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/program/textfile"
-	"github.com/spokedns/spokedns/program/yamltext"
+	"github.com/spokedns/spokedns/internal/secret"
+	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/internal/yamltext"
 )
 
 // Config is the file that describes a central DNS.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // Server configures the central CoreDNS. Comments have the default of each field.

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 	"github.com/spokedns/spokedns/internal/plaintext"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // repeatAfter is the time after which the same Event is created again.

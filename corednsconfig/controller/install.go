@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // Installer installs and removes external-dns in one cluster. It is implemented by install.Engine.

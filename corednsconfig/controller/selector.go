@@ -12,8 +12,8 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/spelling"
-	"github.com/spokedns/spokedns/program/secret"
 )
 
 // maxQuote limits the bytes of a selector or a list of labels in a message.

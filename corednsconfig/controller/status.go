@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // status returns the status of the object.

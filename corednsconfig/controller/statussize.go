@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // The API server accepts objects of up to 1.5 MiB. These limits are sufficient for 500 clusters. For more, details are omitted.

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
-	"github.com/spokedns/spokedns/program/yamltext"
+	"github.com/spokedns/spokedns/internal/yamltext"
 )
 
 // helmTarget is the HelmChartConfig for the chart that installs CoreDNS. There is one for each chart, so it also contains

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
-	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/secret"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // Options are etcd's addresses, the TLS settings and the credentials. They are not read from environment variables,

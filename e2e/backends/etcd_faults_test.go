@@ -14,8 +14,8 @@ import (
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
-	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
 const etcdZone = "example.org"

@@ -16,8 +16,8 @@ import (
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
-	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
 // startBIND starts a BIND that serves faultZone.

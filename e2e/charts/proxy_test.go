@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 const (

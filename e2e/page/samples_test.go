@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/page/pagetest"
-	"github.com/spokedns/spokedns/program/look"
 )
 
 // sampleTime is fixed, so that the screenshots do not change from day to day.

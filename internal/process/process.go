@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/program/status"
+	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/status"
 )
 
 // Streams are the outputs of a command.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // client-go drops fractions of a second when it writes a Lease, which could then expire before the leader's deadline.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // Config configures the detection of the site's addresses.

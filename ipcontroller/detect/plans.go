@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/program/textfile"
 )
 
 // Validate reports every invalid setting with its field, its value and what would be valid. It does no I/O.

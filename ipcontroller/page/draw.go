@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/look"
+	"github.com/spokedns/spokedns/internal/look"
 )
 
 // picture is the layout of a family's chart of the last day. Horizontal positions are in percent, because the browser decides the width.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/look"
+	"github.com/spokedns/spokedns/internal/look"
 )
 
 //go:embed page.html

@@ -15,8 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/listwatch"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/server/backendkind"
 )
 
 func TestOwnerIDMayBeSpeltAsInTheChart(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // DecodeFromChart is Decode for a file that the chart has generated. Its mistakes, and later messages about the result, name the settings

@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Classic is the configuration by flags, without a file: one view with one backend, which publishes a custom address for all names except

@@ -10,9 +10,9 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/spokedns/spokedns/internal/secret"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/spelling"
-	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // conceal hides secrets in the text of a configuration, which can be invalid. It shows a value only if its key is a known, non-secret

@@ -16,12 +16,12 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/source"
-	"github.com/spokedns/spokedns/program/yamltext"
+	"github.com/spokedns/spokedns/internal/yamltext"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/setting"
-	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
 // maxSize is the maximum size of a configuration file in bytes. A ConfigMap has the same limit.

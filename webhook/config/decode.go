@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/spelling"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Aliases and merge keys in YAML can refer to themselves, so these limits are necessary.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // Field describes one setting of a struct, according to its tags. Decoding, printing and the reference in docs/configuration.md all use it.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/goccy/go-yaml/token"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Mistake is an invalid setting in a configuration file.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/internal/sampletest"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // good is a valid configuration. Test cases append something invalid, or replace it.

@@ -13,9 +13,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/ownership"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Options are all settings except views, targets, overrides and names. Each can be set in the file, by a flag, and by an environment

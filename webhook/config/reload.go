@@ -15,7 +15,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // quietTime is how long the directory must be unchanged before the file is read, because editors and updates of a ConfigMap need several

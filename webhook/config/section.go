@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Settings are the settings of one backend: a pointer to a struct with yaml tags.

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Validate reports all invalid settings, as *setting.Error values.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Doubts returns all warnings, as setting.Error values: valid settings that are probably mistakes.

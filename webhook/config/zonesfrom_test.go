@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/spokedns/spokedns/webhook/zonesource"
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 )
 
 const fileWithZonesFrom = `views:

@@ -19,7 +19,7 @@ import (
 	"github.com/go-chi/chi/v5"
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 const (

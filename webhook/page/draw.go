@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/look"
+	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/extdns"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 //go:embed all.html

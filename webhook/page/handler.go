@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/look"
+	"github.com/spokedns/spokedns/internal/idn"
+	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/idn"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/spokedns/spokedns/program/look"
+	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/page/pagetest"

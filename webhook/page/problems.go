@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 func (a All) has(matches func(problem.Problem) bool) bool {

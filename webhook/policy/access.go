@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // access decides which requests may use one name.

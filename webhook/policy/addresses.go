@@ -9,8 +9,8 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
 )
 
 // Addresses are those that a view may contain. Each element is "public", "private" or a range. nil: all addresses.

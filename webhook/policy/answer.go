@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
-	"github.com/spokedns/spokedns/webhook/internal/decision/nat"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/policy/nat"
 )
 
 // answer contains the values of a name: IPv4 and IPv6 addresses, or one host name. Lists are canonical, sorted and without duplicates.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/compat/recordvalue"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // classify returns the state of an object for the host. All later steps use this state, and do not derive their own.

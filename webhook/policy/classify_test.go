@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // external-dns omits the object in all cases. Its record is held if the values explain that, and only waits for five minutes otherwise.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Config contains the rules for publishing names.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // All mistakes are reported together, with the field, the value and what is valid.

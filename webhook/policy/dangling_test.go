@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // editedFrom returns the situation with the dangling edits since it had these rules and this rest of the configuration.

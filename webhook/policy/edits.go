@@ -7,10 +7,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // An edit of a rule is dangling if one of its conditions then selects no object, for example after the class "nginx" was changed to

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // shopAndWiki returns two Ingresses: one of class public in the namespace shop, and one of class internal in the namespace wiki.

@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/spokedns/spokedns/program/pattern"
+	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 

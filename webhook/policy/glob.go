@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/pattern"
+	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 

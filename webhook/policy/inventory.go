@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // inventory implements ruleedit.Objects: it tries rules on the cluster's objects, to find edits after which a value selects nothing.

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // This file decides whether external-dns is behind the webhook, or ahead of it. Both watch the same objects, each on its own. The

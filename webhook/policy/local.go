@@ -5,7 +5,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // Each replica has its own copy of a local view, and a new replica begins with an empty one. They only give the same answers if the rules

@@ -5,7 +5,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // An object can lose its address for a while, for example while its load balancer is replaced. Rules with targetCIDRs then no longer

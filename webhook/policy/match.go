@@ -7,9 +7,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/spokedns/spokedns/program/pattern"
+	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // certainty is how certain it is that a condition is true, in ascending order. Several conditions together have

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // Mismatches returns for users why the rules of a view do not publish a host for an object, up to the first rule that matches. It omits the

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/pattern"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/pattern"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Names defines which objects may publish which names. By default, a name belongs to the namespace that had it first.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
-	"github.com/spokedns/spokedns/webhook/internal/decision/nat"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/policy/nat"
 )
 
 // A target with nat has no values of its own. A rewrite to it selects the objects' own addresses as Keep does, and translates them when

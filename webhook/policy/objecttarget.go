@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Object selects the Kubernetes object whose addresses a target has.

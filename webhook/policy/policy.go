@@ -34,7 +34,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // Policy is a compiled Config. It is immutable and safe for concurrent use.

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
-	"github.com/spokedns/spokedns/webhook/internal/health"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 // Two Ingresses have one host: a rule rewrites the public one to the hub, and keeps the internal one. In any state of the public one, the

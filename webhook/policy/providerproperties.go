@@ -8,8 +8,8 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend/intree"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 )
 
 // fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. If both annotation

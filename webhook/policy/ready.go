@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/health"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 // NeedsReadyEndpoints reports whether a rule depends on ready endpoints.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // A restore creates the webhook's pod long before the last object. So until Facts.RestoreEnds, an absent object is not a deleted one, and

@@ -10,10 +10,10 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/program/pattern"
+	"github.com/spokedns/spokedns/internal/pattern"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // view is a compiled View.

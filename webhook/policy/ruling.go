@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // excludedReason is the reason for the record of an object that a rule or an annotation keeps out of a view.

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // selectors are the compiled label selectors of a rule or of external-dns. An empty one matches everything.

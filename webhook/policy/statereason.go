@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // stateReason returns for users why external-dns does not request a record for an object in a state, or "" if the state is not the reason.

@@ -1,7 +1,7 @@
 package policy
 
 import (
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // keepsAnswers reports whether the host has addresses, and each view would keep them if it only had this request.

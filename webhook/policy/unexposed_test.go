@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 func TestASpecWithoutAnExternalAddressCountsAsARemovedHost(t *testing.T) {

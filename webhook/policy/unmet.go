@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // Annotations that leave a name in no view cannot be met, and must not cost the working name. So a view that already has an internal answer

@@ -7,8 +7,8 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend/intree"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 )
 
 // If the webhook cannot read a kind, such as Ingresses, it only has the endpoints from external-dns. They lack some annotations, and their

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // UnusedTargets returns a warning, as a setting.Error, for each target that neither a rule nor an object names. objects may be nil.

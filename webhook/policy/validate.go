@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Validate returns all mistakes in the configuration, as joined setting.Error values.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/pattern"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/source"
 	"github.com/spokedns/spokedns/internal/spelling"
-	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Doubts returns warnings, as setting.Error values: settings that are probably mistakes, but that earlier releases accepted. The rest of

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // This file says why a view lacks a name.

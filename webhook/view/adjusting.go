@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/insync"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
 
 // adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.

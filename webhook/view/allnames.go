@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // listed is a name and its state.

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
 
 // Ask queries the DNS servers for the names, and adds their answers. Names are skipped if their backend cannot send DNS queries.

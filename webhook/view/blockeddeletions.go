@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // BlockedDeletions are the deletions in a zone that the deletion limit blocks, for the objects of one namespace.

@@ -10,12 +10,12 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/idn"
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // intake converts the endpoints of an Apply into entries, one for each RRset. If an RRset occurs twice, they are merged: a deletion and a

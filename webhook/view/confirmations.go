@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // A name is Suspicious while the deletion limit or a dangling edit keeps it from changing. A user's confirmation lifts that for the grounds

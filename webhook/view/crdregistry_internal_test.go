@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/view/write"
 )
 
 // With --registry=crd, external-dns does not read the zones, so it may request to create a record that exists. That becomes an update if

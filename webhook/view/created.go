@@ -1,6 +1,6 @@
 package view
 
-import "github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+import "github.com/spokedns/spokedns/webhook/view/deletion"
 
 // Created is which records a cluster has created while another one may use its owner ID. It is opaque, and is meant to be stored as JSON.
 type Created []deletion.Key

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/gauge"
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // In each synchronization, external-dns calls Adjust with all records that it requests, and then Apply if it has planned any changes.

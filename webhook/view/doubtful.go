@@ -3,8 +3,8 @@ package view
 import (
 	"slices"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/history"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
+	"github.com/spokedns/spokedns/webhook/view/synchronization"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // explainer tells users the state of each name, and the reasons. It changes nothing: it collects what the other parts know in a knowledge,

@@ -10,11 +10,11 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/internal/ownername"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // externalDNSProcess is what the webhook has learned about external-dns since external-dns last started.

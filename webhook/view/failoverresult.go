@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // failoverResult is how a failover has ended.

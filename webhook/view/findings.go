@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // causes returns the known causes of the objects that request a host. If none does, it examines those that may be meant to.

@@ -8,10 +8,10 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy/exclusive"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // refusal is an endpoint that its view cannot publish.

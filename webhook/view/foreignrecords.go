@@ -6,8 +6,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // besideSuffix ends the set identifier of a record that external-dns is to create beside a record of another program, such as SPF.

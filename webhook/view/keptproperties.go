@@ -6,10 +6,10 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/backend/intree"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // keepProperties gives requested records the properties of the records that were taken over for them, unless an object sets these

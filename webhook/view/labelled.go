@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Labelled are the existing records in a shorter form for external-dns: the ownership records are omitted, and their content, such as the

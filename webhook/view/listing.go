@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // Query selects names. Empty fields match all names.

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Metrics are the webhook's metrics, see docs/metrics.md. When the configuration changes, the next Provider continues to use them.

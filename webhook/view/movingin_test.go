@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

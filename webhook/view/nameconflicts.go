@@ -9,11 +9,11 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/idn"
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // requestedRecords returns the set of the records that external-dns requests. Its keys have no set identifiers. It is a function so that

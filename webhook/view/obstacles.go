@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/reread"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/reread"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // obstacles are what has kept the last Adjust from publishing names as requested, as far as it may only exist in a cache. They survive a

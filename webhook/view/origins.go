@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
 // maxOrigins is the number of objects that origins describes.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/gauge"
-	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy/exclusive"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/share"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Owner is an owner ID that has names or a heartbeat in a zone of a view.

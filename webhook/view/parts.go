@@ -5,8 +5,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
+	"github.com/spokedns/spokedns/webhook/view/write"
 )
 
 // parts do the work of a Provider. The state that they share is in its other fields. They are built again when it takes over the lasting

@@ -14,12 +14,12 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zonestest"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/synchronization"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
+	"github.com/spokedns/spokedns/webhook/view/zonestest"
 )
 
 // listerWith returns a Lister for the owner ID "me", whose zone has these records, such as "www A 192.0.2.1".

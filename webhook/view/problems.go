@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // Problems returns what is wrong now, the most urgent first.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/insync"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in this

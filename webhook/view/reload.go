@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/history"
+	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
 // lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. The locks are taken in

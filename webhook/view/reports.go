@@ -7,10 +7,10 @@ import (
 	"weak"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Survey returns what Explain says about the names of each object. Records count as changed if they were written since a time. It exists

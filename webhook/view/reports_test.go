@@ -13,9 +13,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // expectReports checks the beginnings of all reports that can become an Event, with the changes since a time.

@@ -11,11 +11,11 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/idn"
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view/insync"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // defaultPartSize is the approximate number of endpoints that an Adjust decides at a time. A part fits into a processor's cache.

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/share"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.

@@ -13,12 +13,12 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 func (c *Config) rails() deletion.Settings {

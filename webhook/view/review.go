@@ -5,8 +5,8 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // review sets why each candidate, an existing record that may be deleted, is kept or deleted.

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // inServiceForm replaces endpoints by the form in which the view's service will store them, if the service defines that (see

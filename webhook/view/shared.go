@@ -7,12 +7,12 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/health"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/share"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // policiesByView are the share.Policy of names, by the names of their views. Names that this cluster does not share are only included if

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
 // UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that are lost

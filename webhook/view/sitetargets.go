@@ -3,8 +3,8 @@ package view
 import (
 	"maps"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // siteTargets maps each name to which a rule gave a site's address in the last Adjust to the target of that rule, such as "hub".

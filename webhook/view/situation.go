@@ -3,9 +3,9 @@ package view
 import (
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Situation is what keeps the records of a name from being as requested. Each one has one way in which it ends. It is "" if the records

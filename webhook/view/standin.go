@@ -7,9 +7,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/share"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // standInPatience is how long external-dns may take to report a change of the objects, before the webhook reads it from its own watch.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // A DNS service throttles a view if it has rejected throttledRequests within throttlingWindow. Fewer are normal if clusters share a quota.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
-	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
 // The view lists x.test, and a DNSZone has sub.x.test.

@@ -14,15 +14,15 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/zonesource"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/synchronization"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // View is one audience with its zones and their DNS service, like a view in BIND.

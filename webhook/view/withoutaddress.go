@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and published hosts whose

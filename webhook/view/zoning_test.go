@@ -18,9 +18,9 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
-	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
 // dynamicZones has the zones that DNSZones add to a view, and the zones that its server serves.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/dnsname/suffix"
-	"github.com/spokedns/spokedns/program/pattern"
+	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/plaintext"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/namedconf"
+	"github.com/spokedns/spokedns/internal/namedconf"
 )
 
 // Controls is the text of a configuration file that named includes. It has key statements, and the controls statement

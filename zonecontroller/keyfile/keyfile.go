@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/namedconf"
+	"github.com/spokedns/spokedns/internal/namedconf"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile/clause"
 )
 

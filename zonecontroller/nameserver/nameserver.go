@@ -14,9 +14,9 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
-	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/knot"

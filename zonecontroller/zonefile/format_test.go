@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/zonecontroller/zonefile"
 )
 

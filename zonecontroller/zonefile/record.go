@@ -10,8 +10,8 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/zonetext"
-	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 

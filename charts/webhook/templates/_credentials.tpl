@@ -1,4 +1,4 @@
-{{- /* Prints "true" if .value is or contains a credential. The expressions are those of program/secret/credentials.go. */ -}}
+{{- /* Prints "true" if .value is or contains a credential. The expressions are those of internal/secret/credentials.go. */ -}}
 {{- define "webhook.isCredential" -}}
 {{- $names := `(?:password|passwd|passphrase|secret|token|(?:api|secret|private|access|auth|aes)[-_]?key|[-_]pass|[-_]pat)` -}}
 {{- $inURL := `(://)[^/\s"]+(@)|([?&][\w-]*(?:NAMES|key|auth|sig|signature)=)[^&\s"]+|(://(?:hooks\.[^/\s]+|[^\s"]+/(?:web)?hooks?)/)[\w/-]*\w{12}[\w/-]*` -}}

@@ -21,7 +21,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // The names of files, and of the keys in a Secret.

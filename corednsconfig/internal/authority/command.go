@@ -15,7 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/internal/process"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // Command is the command central-certificates, which the chart central-dns runs before installations and upgrades.

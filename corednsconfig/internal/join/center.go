@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 	"github.com/spokedns/spokedns/corednsconfig/internal/authority"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // trustedCAsFile is an optional file beside Options.Config. It has further CAs that the clusters trust, while etcd's CA is replaced.

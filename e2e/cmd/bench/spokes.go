@@ -51,7 +51,7 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		return test.Run()
 	}
 	simulate := func(tests string) error {
-		return run("webhook/internal/simulation/manyspokes", tests, "-period=1h", fmt.Sprint("-spokes=", spokes),
+		return run("webhook/simulation/manyspokes", tests, "-period=1h", fmt.Sprint("-spokes=", spokes),
 			fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes), fmt.Sprint("-zones=", zones))
 	}
 	// A simulation uses one core. Cloudflare's provider runs in real time, so it runs alone.

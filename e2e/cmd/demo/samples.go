@@ -10,7 +10,7 @@ import (
 
 // The samples are shared with `spokedns demo`.
 const (
-	sampleFolder = "webhook/internal/command/demo/samples"
+	sampleFolder = "webhook/command/demo/samples"
 	rulesFile    = "rules.yaml" // the webhook's configuration, not a manifest
 	traefikFile  = "blog.yaml"  // these clusters do not have the CRDs of Traefik
 )

@@ -22,8 +22,8 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
-	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
 // waitTimeout is how long a test waits for what takes a second or two on an idle machine.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/e2e/stack/checkout"
 	"github.com/spokedns/spokedns/internal/kubectl"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // The script gives the real kubectl a default file of its own, as k3s does.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack/checkout"
-	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/internal/program"
 )
 
 // options are the variables of `make deploy`. The context, the registry and the architectures can be empty.

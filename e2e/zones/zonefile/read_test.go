@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/e2e/stack"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/zonecontroller/zonefile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/spokedns/spokedns/program/grant"
+	"github.com/spokedns/spokedns/internal/grant"
 )
 
 const mebibyte = 1 << 20

@@ -13,12 +13,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend reads and writes the zones that one set of credentials can access.

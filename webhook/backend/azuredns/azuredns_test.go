@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/azuredns"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
-	"github.com/spokedns/spokedns/webhook/clienttls"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // Config contains where the zones are, the credentials, and limits for requests.

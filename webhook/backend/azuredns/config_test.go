@@ -9,9 +9,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 const zoneID = "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/dnsZones/example.org"

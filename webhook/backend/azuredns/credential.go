@@ -9,9 +9,9 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
-	"github.com/spokedns/spokedns/program/textfile"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // fromEnvironment reads missing settings from the variables that Azure's tools and the webhook for workload identity use.

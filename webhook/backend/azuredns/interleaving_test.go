@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
-	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
 // Azure changes one record set in each request, so the writes of clusters that share a name can interleave. These tests choose the order.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // allRequests is more requests than a test with a lasting fault sends.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
+	"github.com/spokedns/spokedns/webhook/backend/leaderterm"
 )
 
 // finishTime is how long running changes and repairs may continue after the backend was closed, or this replica has stopped being the

@@ -17,7 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 // maxErrorLength is the length in bytes up to which an error message counts as short.

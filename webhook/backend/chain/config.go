@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/textfile"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // Config defines how to connect to the other webhook.

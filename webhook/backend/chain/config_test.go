@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // fields returns the fields that the setting errors in err's tree name, in order.

@@ -23,7 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/clienttls"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 func TestUnixSocket(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/webhook/backend/leaderterm"
 )
 
 // In these tests, the peer is a fake of the provider to which the backend passes its changes. Its method Held returns its records, and

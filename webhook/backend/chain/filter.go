@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"github.com/spokedns/spokedns/internal/idn"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/idn"
 )
 
 // filter is the domain filter of the other webhook, as external-dns interprets it: no restriction, suffixes of names, or regular

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
+	"github.com/spokedns/spokedns/webhook/backend/intree"
 )
 
 // cloudflareProxied is a property that external-dns's Cloudflare provider lists for every record since v0.24. Older releases use the name

@@ -10,10 +10,10 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend reads and writes the managed zones of one or more projects.

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // Config contains which managed zones are used, and how.

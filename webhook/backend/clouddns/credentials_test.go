@@ -14,7 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/clouddns/clouddnstest"
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 func TestWorkloadIdentity(t *testing.T) {

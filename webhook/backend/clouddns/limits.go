@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // The limits of https://cloud.google.com/dns/quotas. A change has limits for its additions, its deletions, and the data of both.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/spokedns/spokedns/webhook/clienttls"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // tokens fetches access tokens. The credentials are read for every token, about once an hour and when their file has changed.

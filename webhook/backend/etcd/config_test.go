@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 func TestValidateNamesEveryWrongSetting(t *testing.T) {

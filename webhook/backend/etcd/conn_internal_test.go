@@ -13,7 +13,7 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
-	"github.com/spokedns/spokedns/webhook/clienttls"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // gRPC reconnects by itself and must use the current CA file.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/tlserror"
+	"github.com/spokedns/spokedns/webhook/backend/tlserror"
 )
 
 // wrap classifies an etcd error and adds how to fix it.

@@ -13,8 +13,8 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend implements backend.Backend and backend.Closer.

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
-	"github.com/spokedns/spokedns/webhook/internal/base/tlserror"
+	"github.com/spokedns/spokedns/webhook/backend/tlserror"
 )
 
 // handshake provides TLS credentials with three additions: it reads the files before every handshake, because gRPC reconnects by itself.

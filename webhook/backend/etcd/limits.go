@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Limits returns what the service can store, as far as it is known without a connection.

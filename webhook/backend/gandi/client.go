@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 const (

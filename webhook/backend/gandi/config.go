@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/textfile"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
 // Config contains the credentials, and limits for requests.

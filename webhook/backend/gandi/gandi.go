@@ -19,12 +19,12 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend reads and writes the domains of one account or organization.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // The TTLs of LiveDNS (https://api.gandi.net/docs/livedns/, rrset_ttl).

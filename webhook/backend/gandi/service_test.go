@@ -20,9 +20,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/gandi"
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
-	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
 // requireError checks the kind of an error, and that it contains these texts.

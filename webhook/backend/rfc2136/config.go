@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Config defines the primary servers of the zones and how to connect to them.

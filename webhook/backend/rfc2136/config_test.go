@@ -12,9 +12,9 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 func wrongFields(err error) []string {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Implementations of Active Directory.

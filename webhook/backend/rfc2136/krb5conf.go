@@ -10,9 +10,9 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/config"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/gss"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // maxConfSize is the maximum size of krb5.conf in bytes.

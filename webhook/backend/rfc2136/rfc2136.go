@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/spokedns/spokedns/program/grant"
+	"github.com/spokedns/spokedns/internal/grant"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend implements backend.Backend for the zones of one or several primary servers.

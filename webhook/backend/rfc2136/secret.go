@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/namedconf"
+	"github.com/spokedns/spokedns/internal/namedconf"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 

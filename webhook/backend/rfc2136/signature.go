@@ -5,9 +5,9 @@ import (
 	"net"
 	"sync/atomic"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/gss"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // newKey returns the key that signs the messages on a new connection, or nil.

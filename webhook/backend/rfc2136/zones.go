@@ -11,9 +11,9 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Zones manages whole zones on one server, primary or secondary. It reads and writes the SOA record, the apex NS records and all

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Config contains which hosted zones are used, and the credentials. Missing credentials are read as AWS's own tools read them: from the

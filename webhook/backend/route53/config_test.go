@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 func TestValidate(t *testing.T) {

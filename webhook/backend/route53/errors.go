@@ -14,10 +14,10 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // The codes of Route 53, of STS, and those common to all of AWS's services (API reference, Common Errors).

@@ -13,12 +13,12 @@ import (
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
-	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Backend reads and writes hosted zones.

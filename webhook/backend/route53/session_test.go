@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
 // Two IAM roles. In a chain, the role hub is assumed first, and may then assume the role records.

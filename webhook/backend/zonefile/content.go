@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/zonetext"
-	"github.com/spokedns/spokedns/program/secret"
 )
 
 // maxQuoted is how many bytes of a word an error contains.

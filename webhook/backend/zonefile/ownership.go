@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // Only the webhook reads the ownership records of a local server's zone, and they would show the names of objects to all clients. So they

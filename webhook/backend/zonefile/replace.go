@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/internal/textfile"
 )
 
 // errChanged reports that another program has changed the file.

@@ -2,7 +2,7 @@ package watch
 
 import (
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/compat/emissary"
+	"github.com/spokedns/spokedns/webhook/claim/emissary"
 )
 
 // emissaryHost is a Host of Emissary that has the addresses of a Service.

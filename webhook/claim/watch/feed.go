@@ -6,8 +6,8 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/listwatch"
 )
 
 // feed updates the store with the objects of one resource, by listing and then watching them.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/apiservertest"
+	"github.com/spokedns/spokedns/webhook/dryrun/apiservertest"
 )
 
 const (

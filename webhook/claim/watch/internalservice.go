@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
 )
 
 // setInternal sets Claim.IsInternal and Claim.InternalHosts of a Service. It is never internal if it has the annotation webhook-target,

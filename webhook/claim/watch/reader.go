@@ -9,10 +9,10 @@ import (
 
 	"sigs.k8s.io/external-dns/source/annotations"
 
+	"github.com/spokedns/spokedns/internal/idn"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
+	"github.com/spokedns/spokedns/webhook/claim/annotation"
 )
 
 // Keep selects the labels and annotations of objects that are kept for rules; a nil function selects none. Annotations of external-dns,

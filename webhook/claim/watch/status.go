@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 

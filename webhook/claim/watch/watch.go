@@ -15,8 +15,8 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 

@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"github.com/spokedns/spokedns/webhook/internal/cli"
+	"github.com/spokedns/spokedns/webhook/command/cli"
 )
 
 // version is set by the release build: -ldflags "-X main.version=v1.2.3".

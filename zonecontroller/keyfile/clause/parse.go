@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/namedconf"
+	"github.com/spokedns/spokedns/internal/namedconf"
 )
 
 // Parse parses statements in the syntax of BIND's named.conf, such as `allow-update { key a; };`.

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 // Kind is the service that contains a zone.

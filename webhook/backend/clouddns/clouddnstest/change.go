@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 type change struct {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 // Fault is what happens to the next requests instead of, or in addition to, what they request.

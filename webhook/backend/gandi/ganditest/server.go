@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 // The default credentials.

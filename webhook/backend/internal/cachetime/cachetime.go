@@ -4,7 +4,7 @@ package cachetime
 import (
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/setting"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 const (

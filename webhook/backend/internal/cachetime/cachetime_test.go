@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 func TestOf(t *testing.T) {

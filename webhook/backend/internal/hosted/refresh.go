@@ -7,10 +7,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
-	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // RangeReader is implemented by a batchwrite.Service that can read several names in one request.

@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/server/backendkind"
+)
+
+// noFlagAdvice is the advice of a result that suggests no fix.
+const noFlagAdvice = ""
+
+// checkFlags reports flags of external-dns that affect all names. The running webhook does not know them.
+func (d *doctor) checkFlags(r *report) {
+	if len(d.settings.Flags) == 0 {
+		return
+	}
+	selection, err := externaldns.NewSelection(d.settings.Flags)
+	if err != nil {
+		r.add(skipped, "flags", err.Error(), noFlagAdvice)
+		return
+	}
+	d.selection = selection
+	for _, effect := range selection.SideEffects() {
+		if d.isIntended(effect.Flag) {
+			r.add(passed, "flags", effect.String(), noFlagAdvice)
+		} else {
+			r.add(warning, "flags", effect.String(), "unless that is intended, change the flag (in the chart: webhook.externalDNS)")
+		}
+	}
+}
+
+// isIntended reports whether a flag with a side effect is evidently no mistake. A policy protects records, and a service without TXT
+// records only works without ownership records.
+func (d *doctor) isIntended(flag string) bool {
+	lacksText := func(v config.View) bool { return !backendkind.Opened{View: v}.StoresText() }
+	return strings.HasPrefix(flag, "--policy=") || flag == "--registry=noop" && slices.ContainsFunc(d.file.Views, lacksText)
+}

@@ -1,0 +1,35 @@
+package doctor
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/dryrun"
+	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+)
+
+// If doctor can read a zone about which the leader warns, the warning may be outdated, so doctor asks again. Otherwise, the warning stays.
+func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
+	for ownAccess, want := range map[status]status{passed: passed, failed: warning} {
+		// The leader warns about the zone only in its first response.
+		var wasAsked atomic.Bool
+		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			zone := result{Status: warning, Check: "zone", Zone: "example.org"}
+			if wasAsked.Swap(true) {
+				zone.Status = passed
+			}
+			_ = json.NewEncoder(w).Encode(diagnosis.Report{Checks: []result{zone}})
+		}))
+		t.Cleanup(leader.Close)
+
+		d := &doctor{flags: &flags{URL: leader.URL, Like: dryrun.Like{Timeout: time.Minute}}}
+		got := d.checkLeader(t.Context(), []result{{Status: ownAccess, Check: "access", Zone: "example.org"}})
+		if got[0].Status != want {
+			t.Errorf("access %s: got %v, want %s", ownAccess, got, want)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+	"github.com/spokedns/spokedns/webhook/server/healthcheck"
+)
+
+// Network replaces the connections of a Server to DNS services and to the addresses that it checks.
+type Network struct {
+	Backend func(config.View) backend.Backend
+	Dial    healthcheck.Dial
+	// IdleWaitPerRecord overrides idleWaitPerRecord, so that a test with a few records gets the long idle wait of a large cluster.
+	IdleWaitPerRecord time.Duration
+}
+
+// StartOn starts a new Server like Run, but without sockets, so that it can run in simulated time. It returns the handler for the requests
+// of external-dns. After ctx has ended, the caller calls stop.
+func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (protocol http.Handler, stop func(), err error) {
+	s.opener.Replace = network.Backend
+	s.targets.Dial = network.Dial
+	s.idleWaitPerRecord = network.IdleWaitPerRecord
+	const noPagesAddress, noPassword = "", ""
+	stop, err = s.start(ctx, f, nil, noPagesAddress)
+	if err != nil {
+		return nil, nil, err
+	}
+	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
+}
+
+// Diagnose returns what doctor gets from a Server of StartOn, while external-dns is connected.
+func (s *Server) Diagnose(ctx context.Context) diagnosis.Report { return s.diagnose(ctx, time.Now()) }

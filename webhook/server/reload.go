@@ -1,0 +1,197 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"reflect"
+	"syscall"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/server/backendkind"
+	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// watchConfiguration applies changes of the configuration file until ctx ends. If it cannot watch the file, the webhook continues with the
+// current configuration.
+func (s *Server) watchConfiguration(ctx context.Context, r *config.Reloader) {
+	hangup := make(chan os.Signal, 1)
+	signal.Notify(hangup, syscall.SIGHUP)
+	defer signal.Stop(hangup)
+	if err := r.Run(ctx, hangup); err != nil {
+		s.log.Error("changes of the configuration cannot be detected; restart the webhook to apply them", "error", err)
+	}
+}
+
+// reload applies new content of the configuration file.
+func (s *Server) reload(ctx context.Context, content []byte, forced bool) error {
+	f, err := s.invocation.File(content)
+	if err != nil {
+		return err
+	}
+	return s.Use(ctx, f, forced)
+}
+
+// isForSuccessor reports whether a new pod starts with a configuration. This one reports an invalid one, because that pod cannot.
+func (s *Server) isForSuccessor(content []byte) bool {
+	if !commandline.IsForAnotherPod(content) {
+		return false
+	}
+	_, err := s.invocation.File(content)
+	return err == nil
+}
+
+// The values for Use's parameter reopen.
+const reopenBackends, reuseBackends = true, false
+
+// Use applies a configuration. Running calls finish with the previous configuration, whose unused backends are closed after that. If reopen
+// is set, no backend is reused. After an error, the previous configuration is still in use.
+func (s *Server) Use(ctx context.Context, f *config.File, reopen bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.useLocked(ctx, f, reopen)
+}
+
+// useLocked is Use for callers that hold mu.
+func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) error {
+	targets, err := s.sites.targetsOf(f)
+	if err != nil {
+		return err
+	}
+
+	reusable := s.backends
+	if reopen {
+		reusable = nil
+	}
+	backends, err := s.opener.OpenAll(f.Views, reusable, s.metrics, s.log)
+	if err != nil {
+		return err
+	}
+	closeNewBackends := func() { backendkind.Close(backends, s.backends, s.log) } // keeps the reused ones
+	s.resumeBackends(backends, backendStates(s.backends))
+
+	f, rules, p, err := s.assemble(ctx, f, backends)
+	if err != nil {
+		closeNewBackends()
+		return err
+	}
+	if s.copies == nil { // a command such as plan writes no files
+		if err := backendkind.CreateLocalZones(ctx, backends); err != nil {
+			closeNewBackends()
+			return err
+		}
+	}
+	previous := s.Configuration()
+	if previous == nil { // the first configuration continues with the state from before the restart
+		s.restore(p, backends, s.restored)
+	}
+	if err := s.useTargets(f, targets); err != nil {
+		closeNewBackends()
+		return err
+	}
+
+	// Nothing can fail from here on.
+	// The watcher must keep the fields of objects that the new rules read, and those that earlier rules have read.
+	edits := cmp.Or(s.Current().Provider(), p).Edits() // there is no current provider before the first configuration
+	s.keepFields(f, rules, edits.Rules)
+	s.logLevel.Set(f.Log.SlogLevel())
+	idle := s.Current().Replace(p)
+	s.retire(idle, s.backends, backends)
+	s.file.Store(f)
+	s.backends = backends
+	s.warnAfterUse(previous, f, p)
+	return nil
+}
+
+// useTargets switches to the targets of a configuration. After an error, it returns to those of the previous one.
+func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
+	previous := s.targetsFile.Swap(f)
+	err := s.followTargets(f, sites)
+	if err == nil || previous == nil {
+		return err
+	}
+	previousSites, _ := s.sites.targetsOf(previous) // this configuration was valid when it was applied
+	s.targetsFile.Store(previous)
+	return errors.Join(err, s.followTargets(previous, previousSites))
+}
+
+// followTargets starts to read and check the addresses of a configuration's targets, and stops that for all other targets.
+func (s *Server) followTargets(f *config.File, sites map[string]siteTarget) error {
+	return errors.Join(
+		s.sites.update(s.background, sites),
+		s.objectTargets.Use(s.background, f.Targets),
+		s.updateHealthChecks(f),
+	)
+}
+
+// ifTargetsOf wraps a function with which the rules of f read a target by its name. Calls with these rules can still run after a reload,
+// when the name may mean another target. The wrapper then returns the zero value, so that the target's addresses are unknown.
+func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) func(string) T {
+	return func(target string) T {
+		var unknown T
+		inUse := s.targetsFile.Load()
+		value := read(target)
+		wasReplacedMeanwhile := inUse != s.targetsFile.Load()
+		if inUse == nil || wasReplacedMeanwhile {
+			return unknown
+		}
+		isSameTarget := inUse == f || reflect.DeepEqual(inUse.Targets[target], f.Targets[target])
+		if !isSameTarget {
+			return unknown
+		}
+		return value
+	}
+}
+
+// assemble returns the rules and the provider for a configuration and its open backends, and the configuration with all its zones.
+func (s *Server) assemble(
+	ctx context.Context, f *config.File, backends []backendkind.Opened,
+) (*config.File, *policy.Policy, *view.Provider, error) {
+	f, err := withListedZones(ctx, f, backends)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	rules, err := policy.New(f.Policy())
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	p, err := s.newProvider(ctx, f, rules, backends)
+	return f, rules, p, err
+}
+
+// retire closes the backends in old that are not in kept, after the calls of the replaced configuration and of all earlier configurations
+// have ended. idle is closed when the calls of the replaced configuration have ended.
+func (s *Server) retire(idle <-chan struct{}, old, kept []backendkind.Opened) {
+	earlier := s.retired
+	retired := make(chan struct{})
+	s.retired = retired
+	go func() {
+		defer close(retired)
+		if earlier != nil {
+			<-earlier
+		}
+		<-idle
+		backendkind.Close(old, kept, s.log)
+	}()
+}
+
+// warnAfterUse logs which settings of an applied configuration need a restart or are probably mistakes. previous can be nil.
+func (s *Server) warnAfterUse(previous, f *config.File, p *view.Provider) {
+	for _, setting := range unappliedSettings(previous, f, s.watcher) {
+		s.log.Warn("a changed setting needs a restart to take effect", "setting", setting.String())
+	}
+
+	if outdated := p.DomainFilterOutdated(); outdated != "" {
+		s.log.Warn(outdated)
+	}
+	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
+		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that is not watched")
+	}
+	for _, warning := range f.Doubts() {
+		s.log.Warn("a setting is probably a mistake", "error", warning)
+	}
+}

@@ -1,0 +1,417 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/ipcontroller/detect"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+)
+
+// configMap is the name of the ConfigMap with a site's public addresses.
+type configMap struct{ namespace, name string }
+
+// source is where a target's addresses come from. Targets share a reader only if all fields are equal, because each target may have its own
+// fallback.
+type source struct {
+	configMap
+	plain    bool   // another program can have written the ConfigMap
+	fallback string // identifies the settings for the webhook's own detection; "" without a fallback
+}
+
+// siteTarget is a target with the public addresses of a site.
+type siteTarget struct {
+	source
+	v4, v6 bool        // the families that the target uses
+	detect detect.Plan // how the webhook itself detects the address, as a fallback
+}
+
+func (t siteTarget) uses(f wanip.Family) bool {
+	return f == wanip.IPv4 && t.v4 || f == wanip.IPv6 && t.v6
+}
+
+// sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
+type sites struct {
+	cluster        *rest.Config
+	log            *slog.Logger
+	addressChanged chan struct{} // has an element after an address has changed
+	isPlanOutdated atomic.Bool   // an address has changed since external-dns's names were last decided
+
+	mu      sync.Mutex
+	readers map[source]*siteReader
+	targets map[string]siteTarget // of the configuration in use
+
+	known, confirmed, fallback, written, clocks *prometheus.Desc
+}
+
+// siteReader is a running wanip.Reader.
+type siteReader struct {
+	*wanip.Reader
+	stop      context.CancelFunc
+	startedAt time.Time
+
+	mu   sync.Mutex
+	seen []netip.Addr // the addresses that were valid since the webhook started, latest last
+}
+
+// maxSeenAddresses limits siteReader.seen. The ConfigMap also has a history.
+const maxSeenAddresses = 32
+
+func (r *siteReader) rememberCurrent() {
+	s := r.Snapshot(time.Now())
+	r.remember(s.IPv4.Addr, s.IPv6.Addr)
+}
+
+// remember adds the valid addresses to seen.
+func (r *siteReader) remember(addrs ...netip.Addr) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, addr := range addrs {
+		if addr.IsValid() {
+			r.seen = slices.DeleteFunc(r.seen, func(a netip.Addr) bool { return a == addr })
+			r.seen = append(r.seen, addr)
+		}
+	}
+	if excess := len(r.seen) - maxSeenAddresses; excess > 0 {
+		r.seen = r.seen[excess:]
+	}
+}
+
+// former returns the addresses of a family that records of the site can still have.
+func (r *siteReader) former(s wanip.Snapshot, f wanip.Family) []netip.Addr {
+	out := append(s.State.Former(f), s.State.Of(f).Addr)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, addr := range r.seen {
+		if wanip.FamilyOf(addr) == f {
+			out = append(out, addr)
+		}
+	}
+	return out
+}
+
+func newSites(cluster *rest.Config, log *slog.Logger) *sites {
+	byFamily := []string{"target", "family"}
+	return &sites{
+		cluster:        cluster,
+		log:            log,
+		addressChanged: make(chan struct{}, 1),
+		readers:        map[source]*siteReader{},
+		known: prometheus.NewDesc("spokedns_wan_ip_known",
+			"1 while a site's address may be published, 0 while its names keep their records; a family with mode off is not included.",
+			byFamily, nil),
+		confirmed: prometheus.NewDesc("spokedns_wan_ip_confirmed_timestamp_seconds",
+			"When a site's address was last confirmed, in Unix time.", byFamily, nil),
+		fallback: prometheus.NewDesc("spokedns_wan_ip_fallback",
+			"1 while a site's address is one that was found out here, because the ConfigMap's is stale or missing.", byFamily, nil),
+		written: prometheus.NewDesc("spokedns_wan_ip_written",
+			"1 if the ConfigMap of a site's address has had an IPv4 address since the webhook started.", []string{"target"}, nil),
+		clocks: prometheus.NewDesc("spokedns_wan_ip_clock_wrong",
+			"1 while a time in the ConfigMap of a site's address cannot be right, so that a clock is wrong.", []string{"target"}, nil),
+	}
+}
+
+// targetsOf returns the targets of a configuration that have the addresses of a site. Errors are of type *setting.Error.
+func (s *sites) targetsOf(f *config.File) (map[string]siteTarget, error) {
+	out := map[string]siteTarget{}
+	for _, name := range slices.Sorted(maps.Keys(f.Targets)) {
+		settings := f.Targets[name].WANIP
+		if settings == nil {
+			continue
+		}
+		field := "targets." + name + ".wanIP"
+		if s.cluster == nil {
+			return nil, &setting.Error{Field: field, Want: "requires kubernetes.enabled, because the address is read from a ConfigMap"}
+		}
+		namespace, err := program.Namespace(cmp.Or(settings.Namespace, os.Getenv("POD_NAMESPACE")), "")
+		if err != nil {
+			return nil, &setting.Error{
+				Field: field + ".namespace",
+				Want:  "must be the namespace of the ConfigMap, because this process does not run in a pod with a namespace of its own",
+			}
+		}
+		plan, err := fallbackPlan(settings.Detect)
+		if err != nil {
+			return nil, &setting.Error{Field: field + ".detect", Want: err.Error()}
+		}
+
+		uses := func(f wanip.Family) bool {
+			return len(settings.Families) == 0 || slices.Contains(settings.Families, f.String())
+		}
+		out[name] = siteTarget{
+			source: source{
+				configMap: configMap{namespace, cmp.Or(settings.Name, wanip.DefaultName)},
+				plain:     settings.Plain,
+				fallback:  fallbackID(settings.Detect),
+			},
+			v4:     uses(wanip.IPv4),
+			v6:     uses(wanip.IPv6),
+			detect: plan,
+		}
+	}
+	return out, nil
+}
+
+// fallbackPlan returns how the webhook itself detects a site's IPv4 address. The plan has no sources if d is nil.
+func fallbackPlan(d *policy.Detect) (detect.Plan, error) {
+	if d == nil {
+		return detect.Plan{}, nil
+	}
+	plans, err := detect.Config{IPv4: detect.FamilyConfig{Sources: d.Sources}, Need: d.Need}.Plans(nil)
+	if err != nil {
+		return detect.Plan{}, err
+	}
+	return plans[0], nil
+}
+
+// fallbackID returns a text that is equal for equal settings, and "" if there are none.
+func fallbackID(d *policy.Detect) string {
+	if d == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d of %q", d.Need, d.Sources)
+}
+
+// update starts the readers that the targets need, which run until ctx ends, and stops all others.
+func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	needed := map[source]bool{}
+	added := map[source]*siteReader{}
+	for _, t := range targets {
+		needed[t.source] = true
+		if s.readers[t.source] != nil || added[t.source] != nil {
+			continue
+		}
+		r, err := s.newReader(t)
+		if err != nil {
+			return err
+		}
+		added[t.source] = r
+	}
+
+	for from, r := range added {
+		var readerCtx context.Context
+		readerCtx, r.stop = context.WithCancel(ctx)
+		s.readers[from] = r
+		go func() { _ = r.Run(readerCtx) }() // it returns no error when its context ends
+	}
+
+	s.targets = targets
+	for from, r := range s.readers {
+		if !needed[from] {
+			r.stop()
+			delete(s.readers, from)
+		}
+	}
+	return nil
+}
+
+// newReader returns a reader for a target. It knows the addresses that other readers of the same ConfigMap have seen.
+func (s *sites) newReader(t siteTarget) (*siteReader, error) {
+	r := &siteReader{startedAt: time.Now()}
+	for from, other := range s.readers {
+		if from.configMap == t.configMap {
+			other.mu.Lock()
+			r.seen = append(r.seen, other.seen...)
+			other.mu.Unlock()
+		}
+	}
+
+	c := wanip.ReaderConfig{
+		Client:    s.cluster,
+		Namespace: t.namespace,
+		Name:      t.name,
+		Plain:     t.plain,
+		Logger:    s.log,
+		Changed: func() {
+			r.rememberCurrent()
+			s.signal()
+		},
+	}
+	if t.fallback != "" {
+		c.Fallback = detect.Fallback(detect.New(t.detect, func(detect.Family, detect.Answer) {}))
+	}
+	var err error
+	r.Reader, err = wanip.NewReader(c)
+	return r, err
+}
+
+// signal reports that an address has changed.
+func (s *sites) signal() {
+	s.isPlanOutdated.Store(true)
+	notify(s.addressChanged)
+}
+
+// notify sends a signal without blocking.
+func notify(changed chan<- struct{}) {
+	select {
+	case changed <- struct{}{}:
+	default: // the last signal has not been received yet
+	}
+}
+
+// lookUp returns a target with its reader and the current addresses. ok is false if the target does not have the addresses of a site.
+func (s *sites) lookUp(target string) (t siteTarget, r *siteReader, snapshot wanip.Snapshot, ok bool) {
+	s.mu.Lock()
+	t = s.targets[target]
+	r = s.readers[t.source]
+	s.mu.Unlock()
+	if r == nil {
+		return t, nil, wanip.Snapshot{}, false
+	}
+	return t, r, r.Snapshot(time.Now()), true
+}
+
+// site implements Site of view.Config.
+func (s *sites) site(target string) policy.Site {
+	t, r, snapshot, ok := s.lookUp(target)
+	if !ok {
+		return policy.Site{}
+	}
+	site := policy.Site{V4: policyReading(snapshot.IPv4), V6: policyReading(snapshot.IPv6)}
+	site.V4.IsPending = t.fallback != "" && snapshot.IPv4.Kind == wanip.Unknown && time.Since(r.startedAt) < firstDetection
+	if site.V4.IsPending && snapshot.IsStarting {
+		site.V4.Why = "the webhook is still detecting it"
+	}
+	return site
+}
+
+// firstDetection is how long the webhook's own detection of an address can usually take.
+const firstDetection = 30 * time.Second
+
+// anyNew reports whether a reader that has started less than firstDetection ago has a snapshot that matches.
+func (s *sites) anyNew(matches func(wanip.Snapshot) bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.readers {
+		if time.Since(r.startedAt) < firstDetection && matches(r.Snapshot(time.Now())) {
+			return true
+		}
+	}
+	return false
+}
+
+// moves implements Moves of view.Config for the targets with addresses of a site.
+func (s *sites) moves(target string) view.Moves {
+	t, r, snapshot, ok := s.lookUp(target)
+	if !ok {
+		return view.Moves{}
+	}
+	move := func(f wanip.Family) view.Move {
+		current := snapshot.Of(f)
+		if !t.uses(f) || current.Kind != wanip.Known {
+			return view.Move{}
+		}
+		return view.Move{To: current.Addr, From: r.former(snapshot, f)}
+	}
+	return view.Moves{V4: move(wanip.IPv4), V6: move(wanip.IPv6)}
+}
+
+func policyReading(r wanip.Reading) policy.Reading {
+	switch r.Kind {
+	case wanip.Known:
+		return policy.Reading{Addr: r.Addr}
+	case wanip.Absent:
+		return policy.Reading{Absent: true}
+	}
+	return policy.Reading{Why: r.Why}
+}
+
+// problems returns the sites whose addresses are unknown, or no longer come from their ipcontroller.
+func (s *sites) problems() (all []problem.Problem) {
+	for _, target := range s.targetNames() {
+		t, _, snapshot, ok := s.lookUp(target)
+		for _, family := range wanip.Families() {
+			if ok && t.uses(family) && !snapshot.IsStarting {
+				all = append(all, siteProblems(target, family, snapshot)...)
+			}
+		}
+	}
+	return all
+}
+
+func siteProblems(target string, family wanip.Family, snapshot wanip.Snapshot) []problem.Problem {
+	address := fmt.Sprintf("the address of site %s (%s)", target, family)
+	hasIPController := snapshot.State.Of(wanip.IPv4).Addr.IsValid()
+	switch r := snapshot.Of(family); {
+	case r.Kind != wanip.Known && r.Kind != wanip.Absent:
+		return problemsOf(problem.SiteAddressUnknown, address+" is unknown: "+r.Why)
+	case r.Kind == wanip.Known && r.Origin == wanip.FromFallback && hasIPController:
+		return problemsOf(problem.SiteAddressFallback, "the webhook detects "+address+" itself. Check whether its ipcontroller runs")
+	}
+	return nil
+}
+
+func (s *sites) targetNames() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.targets))
+}
+
+// Describe implements prometheus.Collector.
+func (s *sites) Describe(to chan<- *prometheus.Desc) {
+	to <- s.known
+	to <- s.confirmed
+	to <- s.fallback
+	to <- s.written
+	to <- s.clocks
+}
+
+// Collect implements prometheus.Collector.
+func (s *sites) Collect(to chan<- prometheus.Metric) {
+	for _, target := range s.targetNames() {
+		t, _, snapshot, ok := s.lookUp(target)
+		if !ok {
+			continue
+		}
+		for _, family := range wanip.Families() {
+			if t.uses(family) {
+				s.collectFamily(to, target, family, snapshot.Of(family))
+			}
+		}
+		to <- prometheus.MustNewConstMetric(s.written, prometheus.GaugeValue, oneIf(snapshot.State.Of(wanip.IPv4).Addr.IsValid()), target)
+		to <- prometheus.MustNewConstMetric(s.clocks, prometheus.GaugeValue, oneIf(snapshot.Clocks != ""), target)
+	}
+}
+
+// collectFamily sends the metrics of one family. It sends nothing if the site has no address of that family.
+func (s *sites) collectFamily(to chan<- prometheus.Metric, target string, family wanip.Family, r wanip.Reading) {
+	if r.Kind == wanip.Absent {
+		return
+	}
+	send := func(d *prometheus.Desc, value float64) {
+		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, target, family.String())
+	}
+	send(s.known, oneIf(r.Kind == wanip.Known))
+	if r.Kind == wanip.Known {
+		send(s.confirmed, float64(r.At.Unix()))
+		send(s.fallback, oneIf(r.Origin == wanip.FromFallback))
+	}
+}
+
+// oneIf returns the value of a metric that is 1 while a condition is true, and otherwise 0.
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}

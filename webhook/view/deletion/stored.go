@@ -1,0 +1,100 @@
+package deletion
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy/retention"
+)
+
+// Blocked is a block in the form that is stored for the next start. Earlier releases only read and write the fields up to Records.
+type Blocked struct {
+	View, Zone, Owner, Namespace string
+	Share                        float64   // the rails.maxDeleteShare that blocked the deletions
+	Since                        time.Time // when the first of them was blocked
+	Records                      Hashes
+	Grounds                      string // a retention.Ground for each of Records
+	LimitedAt                    time.Time
+}
+
+// anyGround stands for the ground of a record that an earlier release has blocked. That is any ground but another exclusion.
+const anyGround retention.Ground = '?'
+
+// maxBlockedShare is the highest valid Share, because 1 and more block nothing. Stored data may contain other values.
+const maxBlockedShare = 0.999
+
+// Blocked returns the deletions that are blocked now, to be stored for the next start.
+func (t *Tracker) Blocked() (all []Blocked) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	keys := slices.SortedFunc(maps.Keys(t.blocks), func(a, b blockKey) int {
+		return cmp.Or(cmp.Compare(a.view, b.view), cmp.Compare(a.zone, b.zone), cmp.Compare(a.owner, b.owner),
+			cmp.Compare(a.namespace, b.namespace))
+	})
+	all, sets := make([]Blocked, len(keys)), make([]*Hashes, len(keys))
+	for i, key := range keys {
+		b := t.blocks[key]
+		records := newHashes(slices.Collect(maps.Keys(b.grounds)))
+		all[i] = Blocked{key.view, key.zone, key.owner, key.namespace, b.blockedShare, b.blockedAt, records, "", b.limitedAt}
+		sets[i] = &all[i].Records
+	}
+	shrink(sets)
+	for i, key := range keys {
+		grounds := make([]retention.Ground, all[i].Records.len())
+		for j := range grounds {
+			grounds[j] = t.blocks[key].grounds[all[i].Records.at(j)]
+		}
+		all[i].Grounds = string(grounds)
+	}
+	return all
+}
+
+// Restore continues to block what was blocked before a restart, or by the previous leader.
+func (t *Tracker) Restore(all []Blocked, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clear(t.blocks)
+	notAfterNow := func(at time.Time) time.Time { return now.Add(min(0, at.Sub(now))) } // the clock of the previous leader may be ahead
+	for _, stored := range all {
+		b := &block{blocking: blocking{min(stored.Share, maxBlockedShare), notAfterNow(stored.Since), notAfterNow(stored.LimitedAt)}}
+		b.restoredSince = b.blockedAt
+		if count := stored.Records.len(); count > 0 {
+			b.grounds = make(map[uint32]retention.Ground, count)
+			if len(stored.Grounds) != count {
+				stored.Grounds = strings.Repeat(string(anyGround), count)
+			}
+			for i := range count {
+				b.grounds[stored.Records.at(i)] = retention.Ground(stored.Grounds[i])
+			}
+		}
+		t.blocks[blockKey{stored.View, stored.Zone, stored.Owner, stored.Namespace}] = b
+		t.sawDeletion = true // a block proves that external-dns has requested deletions before
+	}
+}
+
+// keyWithExclusion returns the second key that Blocked.Records has for a record that must go. Earlier releases recognize the ground by it,
+// so its texts must never change. Users do not see them.
+func (d *Candidate) keyWithExclusion() Key {
+	k := d.Key
+	switch d.finding.Ground {
+	case retention.Dropped:
+		k.Type += "it is not to be published in this view any more"
+	case retention.NoAddress:
+		k.Type += "no address is left that the view may publish"
+		if d.Record.Addresses != "" {
+			k.Type += " with addresses: " + d.Record.Addresses
+		}
+	case retention.Forbidden:
+		k.Type += "addresses of view " + d.View + " does not allow " + strings.Join(d.Record.Forbidden, ", ")
+	case retention.Reverted:
+		k.Type += "the change of the configuration that allowed it was reverted"
+	case retention.Revoked:
+		k.Type += "the client that requested the record deletes it"
+	case retention.Superseded:
+		k.Type += "the name now needs another type of record, or another set identifier"
+	}
+	return k
+}
