@@ -127,7 +127,7 @@ func namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key)
 			}
 			for r := range ownername.Readings(txt.Name, ownername.Suffixed) {
 				key := deletion.Key{View: content.View.Name, Name: r.Host, Type: r.Type, SetID: txt.SetID}
-				if r.Type != ownername.AnyType && isRequested(key) && snapshot.OwnerOf(content.View, r.Key(txt)).ID == owner {
+				if r.Type != ownername.AnyType && isRequested(key) && snapshot.OwnerOf(content.View, txt.DescribedKey(r)).ID == owner {
 					names[hostKey{content.View.Name, r.Host}] = true
 					count[owner]++
 					break

@@ -60,9 +60,9 @@ func readOwners(live []backend.RRset, wanted map[backend.Key]*backend.RRset, isO
 		}
 		return "", false
 	}
-	for text, m := range ownername.InZone(live, ownername.Format{}, ownerIn) {
+	for text, m := range backend.OwnershipRecords(live, ownername.Format{}, ownerIn) {
 		owner, _ := ownerIn(text)
-		k := m.Key(text)
+		k := text.DescribedKey(m.Reading)
 		owned := &Owned{Key: k, Text: text.Name, Owner: owner}
 		o.byName[text.Name] = owned
 		if o.byKey[k] == nil && protects(m, isOurs(k)) {

@@ -60,11 +60,11 @@ func ownedSets(sets []backend.RRset) map[backend.Key]string {
 		owner, _, _ := strings.Cut(r.Values[0], ",external-dns/resource=") // it only has to distinguish the owners
 		return owner, true
 	}
-	for text, m := range ownername.InZone(sets, ownername.Format{}, ownerOf) {
+	for text, m := range backend.OwnershipRecords(sets, ownername.Format{}, ownerOf) {
 		units[text.Key] = cmp.Or(units[text.Key], text.Name) // a unit of its own, unless the owned RRset is recognized
 		// external-dns corrects the other records itself.
 		if m.AllowsDeletion() || m.Certainty == ownername.Missing && m.IsLiteral() {
-			units[m.Key(text)], units[text.Key] = m.Host, m.Host
+			units[text.DescribedKey(m.Reading)], units[text.Key] = m.Host, m.Host
 		}
 	}
 	return units

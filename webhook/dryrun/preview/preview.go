@@ -230,7 +230,7 @@ func recordsByHost(zone []backend.RRset, format ownername.Format) map[string]hos
 		id := ownership.OwnerOf(r.Type, r.Values)
 		return id, id != ""
 	}
-	for text, m := range ownername.InZone(zone, format, ownerOf) {
+	for text, m := range backend.OwnershipRecords(zone, format, ownerOf) {
 		if m.IsPlausible() {
 			host := names[m.Host]
 			host.ownership = append(host.ownership, text.Name+" "+strings.Join(text.Values, " "))

@@ -41,7 +41,7 @@ func (r *Records) findOwnershipWithOtherPrefix() map[viewKey]otherName {
 	byDescribedKey := map[viewKey]otherName{}
 	for i, matches := range ownername.Read(texts, ownername.Format{}, exists) {
 		for _, m := range matches {
-			if k := (viewKey{views[i], m.Key(records[i])}); m.IsPlausible() && byDescribedKey[k].record == nil {
+			if k := (viewKey{views[i], records[i].DescribedKey(m.Reading)}); m.IsPlausible() && byDescribedKey[k].record == nil {
 				byDescribedKey[k] = otherName{records[i], m.Affix}
 			}
 		}
@@ -163,7 +163,7 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 			return formerSets()[k] != nil || r.hasCovered(content.View, k)
 		}
 		for _, reading := range r.certainReadings(former.Name, existed) {
-			restore(reading.Key(former), LabelsIn(former))
+			restore(former.DescribedKey(reading), LabelsIn(former))
 		}
 	}
 }

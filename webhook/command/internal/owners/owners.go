@@ -26,11 +26,11 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 		id := registry.OwnerOf(r.Type, r.Values)
 		return id, id != ""
 	}
-	for text, m := range ownername.InZone(zone, registry.Format(), ownerOf) {
+	for text, m := range backend.OwnershipRecords(zone, registry.Format(), ownerOf) {
 		if m.Type != ownername.AnyType && m.Certainty > ownername.Doubtful {
 			id, _ := ownerOf(text)
 			all = append(all, Owned{
-				Record: records[m.Key(text)], Text: text, Owner: id,
+				Record: records[text.DescribedKey(m.Reading)], Text: text, Owner: id,
 				OtherPrefix: m.Form != ownername.AsConfigured, Ambiguous: !m.AllowsDeletion(), Affix: m.Affix,
 			})
 		}
