@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 func file(t *testing.T, content string) string {

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 // maxErrorLength is the length in bytes up to which an error message counts as short.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 	"github.com/spokedns/spokedns/webhook/backend/clouddns/clouddnstest"
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
 )
 
 func TestWorkloadIdentity(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // call is a request to Azure Resource Manager. The parts of its path are in lower case, except for the type.

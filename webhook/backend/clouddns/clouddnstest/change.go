@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 type change struct {

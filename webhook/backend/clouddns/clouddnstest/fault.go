@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // Fault is what happens to the next requests instead of, or in addition to, what they request.

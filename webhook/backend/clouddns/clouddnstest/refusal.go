@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // refusal is an error response, as googleapi.CheckResponse reads it (https://cloud.google.com/apis/design/errors, the HTTP mapping of

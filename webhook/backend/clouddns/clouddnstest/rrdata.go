@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // supportedTypes returns the types of https://cloud.google.com/dns/docs/records-overview.

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // Limits are the quotas of a project, as projects.get names them, and the size of pages. The defaults are the documented ones

@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // The default credentials.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 // value returns a value as LiveDNS stores it, or why it rejects it. Relative names stay relative (octodns completes them), and text gets

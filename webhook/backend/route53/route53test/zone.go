@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/backend/apicall/apicalltest"
 )
 
 type zone struct {
