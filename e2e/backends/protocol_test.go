@@ -48,8 +48,16 @@ func dialWebhook(t *testing.T, h http.Handler) provider.Provider {
 	return client
 }
 
-func protocolHandler(p extdns.Provider) http.Handler {
-	return extdns.Handler(p, extdns.Options{}, slog.New(slog.DiscardHandler))
+func protocolHandler(p webhookview.InParts) http.Handler {
+	return extdns.Handler(served{p}, extdns.Options{}, slog.New(slog.DiscardHandler))
+}
+
+// served is an extdns.Provider that always lists the ownership records.
+type served struct{ webhookview.InParts }
+
+func (s served) Records(ctx context.Context, _ bool) ([]byte, error) {
+	records, err := s.Labelled(ctx)
+	return extdns.Encode(records.WithOwnershipRecords().All(), 0), err
 }
 
 // inMemory is a Provider over views with a backend in memory each, which wrap may change.
@@ -334,7 +342,7 @@ func TestSecondSynchronizationPlansNothing(t *testing.T) {
 				}
 
 				syncAsOwner(t, r, "me")
-				left, err := p.Records(t.Context())
+				left, err := webhookview.Whole{InParts: p}.Records(t.Context())
 				if err != nil || len(left) != 0 {
 					t.Errorf("after everything is gone there is %s, %v", asJSON(t, left), err)
 				}
@@ -371,7 +379,7 @@ func TestOwnersShareAZone(t *testing.T) {
 			endpoint.NewEndpoint(id+".example.org", "A", "192.0.2.7"))
 	}
 	syncAsOwner(t, owners["two"], "two") // removes its own, and not the shared one, which it never had
-	left, err := p.Records(t.Context())
+	left, err := webhookview.Whole{InParts: p}.Records(t.Context())
 	const wantLeft = 4 // the two names of owner one, and their ownership records
 	if err != nil || len(left) != wantLeft || strings.Contains(asJSON(t, left), "two.example.org") {
 		t.Errorf("left is %s, %v", asJSON(t, left), err)

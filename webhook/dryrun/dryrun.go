@@ -25,6 +25,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Settings are what dry runs of several configurations have in common.
@@ -211,7 +212,7 @@ func (s *Session) UpdateExternalDNS() (err error) {
 	}
 
 	ctx, stop := context.WithCancel(s.ctx)
-	started, err := externaldns.New(ctx, flags, s.settings.version, s.settings.Cluster, s.Current())
+	started, err := externaldns.New(ctx, flags, s.settings.version, s.settings.Cluster, view.Whole{InParts: s.Current()})
 	if err != nil {
 		stop()
 		return err

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"strings"
+	"net/http"
+	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
-	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
 )
@@ -49,77 +48,45 @@ func endpoints() *rapid.Generator[[]*endpoint.Endpoint] {
 	return rapid.SliceOfN(one, 0, 8)
 }
 
-// The encoder's output is the same as that of encoding/json, byte for byte.
+// The response is the same as that of encoding/json for the whole list.
 func TestEncodeEqualsStandardLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		eps := endpoints().Draw(t, "endpoints")
-		if rapid.Bool().Draw(t, "none") {
-			eps = nil
-		}
-		var want bytes.Buffer
-		if err := json.NewEncoder(&want).Encode(eps); err != nil {
-			t.Fatal(err)
-		}
-		if got := extdns.AppendEndpoints(nil, eps); string(got) != unescapeReplacements(want.String()) {
-			t.Fatalf("got  %q\nwant %q", got, want.String())
+		want, err := json.Marshal(append([]*endpoint.Endpoint{}, eps...))
+		if got := extdns.Encode(slices.Values(eps), 0); err != nil || string(got) != string(want)+"\n" {
+			t.Fatalf("got  %q\nwant %q, %v", got, want, err)
 		}
 	})
 }
 
-// unescapeReplacements writes the character that replaces invalid UTF-8 in JSON as Go 1.27 does. Go 1.26 escapes it.
-func unescapeReplacements(encoded string) string {
-	const backslash = `\\` // matched first, so that its second half does not begin an escape
-	return strings.NewReplacer(backslash, backslash, `\ufffd`, "\ufffd").Replace(encoded)
-}
-
 var sameEndpoints = cmpopts.IgnoreUnexported(endpoint.Endpoint{})
 
-func bothOrNeitherFail(a, b error) bool {
-	if a == nil {
-		return b == nil
-	}
-	return b != nil
-}
-
-// checkDecoding compares the results and errors of both decoders with those of encoding/json.
+// checkDecoding compares the response of a provider that changes nothing with what encoding/json makes of the whole body.
 func checkDecoding(t interface{ Fatalf(string, ...any) }, body []byte) {
 	var want []*endpoint.Endpoint
 	wantErr := json.Unmarshal(body, &want)
-	got, err := extdns.DecodeEndpoints(bytes.Clone(body))
-	if !bothOrNeitherFail(err, wantErr) {
-		t.Fatalf("endpoints %q: error %v, encoding/json returns %v", body, err, wantErr)
-	}
-	if err == nil && !cmp.Equal(got, want, sameEndpoints) {
-		t.Fatalf("endpoints %q: %s", body, cmp.Diff(want, got, sameEndpoints))
-	}
-	var wantChanges plan.Changes
-	wantErr = json.Unmarshal(body, &wantChanges)
-	changes, err := extdns.DecodeChanges(bytes.Clone(body))
-	if !bothOrNeitherFail(err, wantErr) {
-		t.Fatalf("changes %q: error %v, encoding/json returns %v", body, err, wantErr)
-	}
-	if err == nil && !cmp.Equal(changes, &wantChanges, sameEndpoints) {
-		t.Fatalf("changes %q: %s", body, cmp.Diff(&wantChanges, changes, sameEndpoints))
+	got := do(handler(&fake{}, extdns.Options{}), request("POST", "/adjustendpoints", string(body)))
+	isRefused := wantErr != nil && got.Code == http.StatusBadRequest
+	if isEqual := wantErr == nil && bytes.Equal(got.Body.Bytes(), extdns.Encode(slices.Values(want), 0)); !isEqual && !isRefused {
+		t.Fatalf("%.200q: got %d %.200q, but encoding/json returns %.200v, %v", body, got.Code, got.Body, want, wantErr)
 	}
 }
 
 func TestDecodeEqualsStandardLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		eps := endpoints().Draw(t, "endpoints")
-		checkDecoding(t, extdns.AppendEndpoints(nil, eps))
-		body, err := json.Marshal(plan.Changes{Create: eps, UpdateOld: eps, UpdateNew: eps, Delete: eps})
-		if err != nil {
-			t.Fatal(err)
-		}
+		body := extdns.Encode(slices.Values(endpoints().Draw(t, "endpoints")), 0)
 		checkDecoding(t, body)
-		// Both must return an error for a damaged body.
-		if len(body) > 0 {
-			i := rapid.IntRange(0, len(body)-1).Draw(t, "at")
-			checkDecoding(t, body[:i])
-			body[i] = rapid.Byte().Draw(t, "byte")
-			checkDecoding(t, body)
-		}
+		i := rapid.IntRange(0, len(body)-1).Draw(t, "at")
+		checkDecoding(t, body[:i])
+		body[i] = rapid.Byte().Draw(t, "byte")
+		checkDecoding(t, body)
 	})
+}
+
+func TestAdjustingInPartsGivesTheSameResponse(t *testing.T) {
+	body := sample(10_000)
+	checkDecoding(t, body)
+	checkDecoding(t, body[:len(body)-len("]\n")]) // many parts were already added to the response
 }
 
 // unusualBodies contains unusual bodies, for which a decoder could be stricter or less strict than encoding/json.
@@ -153,18 +120,6 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) { checkDecoding(t, body) })
 }
 
-// Appending to the targets of an endpoint does not change those of the next one.
-func TestDecodedTargetsDoNotOverlap(t *testing.T) {
-	eps, err := extdns.DecodeEndpoints([]byte(`[{"targets":["a"]},{"targets":["b"]}]`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = append(eps[0].Targets, "x") // would overwrite "b" if the slice had spare capacity
-	if eps[1].Targets[0] != "b" {
-		t.Errorf("the second endpoint has targets %q", eps[1].Targets)
-	}
-}
-
 // sample returns the endpoints that external-dns sends for n names: an address and, for half of them, an ownership record.
 func sample(n int) []byte {
 	eps := make([]*endpoint.Endpoint, 0, n)
@@ -178,61 +133,15 @@ func sample(n int) []byte {
 		eps = append(eps, endpoint.NewEndpoint(fmt.Sprintf("a-host-%06d.bench.test", i/2), "TXT",
 			`"heritage=external-dns,external-dns/owner=bench,external-dns/resource=`+resource+`"`))
 	}
-	return extdns.AppendEndpoints(nil, eps)
+	return extdns.Encode(slices.Values(eps), 0)
 }
 
-// Callers store decoded strings, which must neither change with the request nor keep it in memory.
-func TestDecodedStringsAreCopies(t *testing.T) {
-	e := endpoint.NewEndpoint("www.example.org", "A", "203.0.113.1").WithSetIdentifier("blue")
-	want := []*endpoint.Endpoint{e.WithLabel("resource", "ingress/shop/www").WithProviderSpecific("aws/weight", "10")}
-	body := extdns.AppendEndpoints(nil, want)
-	got, err := extdns.DecodeEndpoints(body)
-	clear(body)
-	if err != nil || !cmp.Equal(got, want, cmpopts.IgnoreUnexported(endpoint.Endpoint{})) {
-		t.Errorf("got %v, %v, want %v", got, err, want)
+func BenchmarkAdjust(b *testing.B) {
+	body, h := string(sample(10_000)), handler(&fake{}, extdns.Options{})
+	b.ReportAllocs()
+	for b.Loop() {
+		if w := do(h, request("POST", "/adjustendpoints", body)); w.Code != http.StatusOK {
+			b.Fatal(w.Body)
+		}
 	}
-}
-
-func BenchmarkDecode(b *testing.B) {
-	body := sample(100_000)
-	b.Run("ours", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			if _, err := extdns.DecodeEndpoints(body); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
-	b.Run("encoding-json", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			var eps []*endpoint.Endpoint
-			if err := json.Unmarshal(body, &eps); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
-}
-
-func BenchmarkEncode(b *testing.B) {
-	eps, err := extdns.DecodeEndpoints(sample(100_000))
-	if err != nil {
-		b.Fatal(err)
-	}
-	var buf []byte
-	b.Run("ours", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			buf = extdns.AppendEndpoints(buf[:0], eps)
-		}
-	})
-	b.Run("encoding-json", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			var w bytes.Buffer
-			if err := json.NewEncoder(&w).Encode(eps); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
 }

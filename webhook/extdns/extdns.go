@@ -18,25 +18,20 @@ const MediaType = "application/external.dns.webhook+json;version=1"
 
 // Provider provides the records, and changes them. It must be safe for concurrent use. After an error, the status is 503: external-dns
 // logs the error, changes nothing, and tries again in its next synchronization.
+//
+// Requests arrive in parts while they are still being read, so that 100,000 endpoints are never in memory at the same time. A part in
+// either direction is valid until the next one. An error ends the sequence.
 type Provider interface {
 	// Filter returns the zones of the provider, or an error if they are not known yet.
 	Filter() (*endpoint.DomainFilter, error)
-	// Records returns all existing records, or an error, but never an incomplete list. If it returns the same slice as before, nothing has
-	// changed since. Callers do not modify the result.
-	Records(ctx context.Context) ([]*endpoint.Endpoint, error)
-	// Adjust converts the endpoints that external-dns has found to the endpoints that should be published. It may modify and return the
-	// endpoints.
-	Adjust(ctx context.Context, endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error)
-	// Apply makes the changes. After an error, external-dns computes the missing changes again.
-	Apply(ctx context.Context, changes *plan.Changes) error
-}
-
-// PartApplier is a Provider that accepts changes while the request is still being read. So the changes of 100,000 names are never in
-// memory at the same time.
-type PartApplier interface {
-	Provider
-	// ApplyParts makes the changes of all parts together, like Apply. A part is valid until the next one is read. If parts yields an error,
-	// the sequence ends, and ApplyParts must not change anything.
+	// Records returns the result of Encode for all existing records, or an error, but never an incomplete list. With ownersAsLabels, the
+	// owners are labels of the records instead of ownership records, so that external-dns has to read only half as many.
+	Records(ctx context.Context, ownersAsLabels bool) ([]byte, error)
+	// AdjustParts converts the endpoints that external-dns has found to those that should be published, and passes these to respond. The
+	// response is only sent if it succeeds.
+	AdjustParts(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
+	// ApplyParts makes the changes of all parts together, or none if parts yields an error. After an error, external-dns computes the missing
+	// changes again.
 	ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error
 }
 
@@ -46,7 +41,7 @@ type Options struct {
 	// sent even if the provider has not returned, because external-dns exits if it gets no response within 15 s. 0 means 13 s.
 	Budget time.Duration
 	// MaxBody is the maximum size of a request body in bytes. 0 means 64 MiB, which is enough for the endpoints of about 300,000 names.
-	// Changes for a PartApplier can be eight times as large.
+	// Changes can be eight times as large.
 	MaxBody int64
 	// User and Password are the credentials for HTTP Basic authentication, which is required if Password is not empty.
 	User, Password string
@@ -58,15 +53,6 @@ type Options struct {
 	Wait func(ctx context.Context)
 	// BudgetAfterWait makes the Budget begin when Wait returns, for an external-dns whose timeout is longer than Wait and Budget together.
 	BudgetAfterWait bool
-	// AdjustParts, if set, is called instead of Provider.Adjust while the request is still being read, and passes its result to respond. So
-	// 100,000 endpoints are never in memory at the same time. Parts in both directions are valid until the next one. If parts yields an
-	// error, the sequence ends. The response is only sent if AdjustParts succeeds.
-	AdjustParts func(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
-	// Records, if set, returns the encoded records for GET /records, instead of Provider.Records.
-	Records func(ctx context.Context) ([]byte, error)
-	// Labelled, if set, returns the encoded records with their owners as labels, and without ownership records. The Handler then also serves
-	// all calls below /labels, where GET /records uses Labelled. So external-dns has to read only half as many records.
-	Labelled func(ctx context.Context) ([]byte, error)
 	// Told, if set, reports whether an error has been logged already.
 	Told func(error) bool
 }
@@ -83,7 +69,7 @@ const (
 const (
 	defaultBudget  = 13 * time.Second
 	defaultMaxBody = 64 << 20
-	partsFactor    = 8 // factor by which the changes for a PartApplier may exceed MaxBody; enough for 100,000 names of any length
+	partsFactor    = 8 // factor by which the changes may exceed MaxBody; enough for 100,000 names of any length
 	// grace is how long a provider may take to return its error after its context has ended.
 	grace = time.Second
 	// clientCap is the default size limit for responses in external-dns v0.23 and later, in bytes. external-dns exits if it is exceeded.

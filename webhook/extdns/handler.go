@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -34,19 +33,11 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	h := &handler{provider: p, options: o, log: log}
 
 	// The whole protocol is served below each of these paths. They only differ in how GET /records lists the records.
-	listByPath := map[string]func(context.Context) ([]byte, error){"/": h.records}
-	if o.Records != nil {
-		listByPath["/"] = o.Records
-	}
-	if o.Labelled != nil {
-		listByPath["/labels"] = o.Labelled
-	}
-
 	r := chi.NewRouter()
-	for path, list := range listByPath {
+	for path, ownersAsLabels := range map[string]bool{"/": false, "/labels": true} {
 		r.Route(path, func(r chi.Router) {
 			r.Get("/", h.serve(CallNegotiate, h.negotiate))
-			r.Get("/records", h.serve(CallRecords, func(ctx context.Context, _ *body) ([]byte, error) { return list(ctx) }))
+			r.Get("/records", h.serve(CallRecords, func(ctx context.Context, _ *body) ([]byte, error) { return p.Records(ctx, ownersAsLabels) }))
 			r.Post("/records", h.serve(CallApply, h.apply))
 			r.Post("/adjustendpoints", h.serve(CallAdjust, h.adjust))
 		})
@@ -74,71 +65,26 @@ func (h *handler) negotiate(context.Context, *body) ([]byte, error) {
 	return f.MarshalJSON()
 }
 
-func (h *handler) records(ctx context.Context) ([]byte, error) {
-	records, err := h.provider.Records(ctx)
-	if err != nil {
-		return nil, err
-	}
-	const endpointSize = 128 // approximate size of an encoded endpoint in bytes
-	return AppendAll(make([]byte, 0, endpointSize*len(records)), slices.Values(records)), nil
-}
-
 func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
-	if h.options.AdjustParts != nil {
-		return h.adjustParts(ctx, in)
-	}
-	text, err := in.all()
-	if err != nil {
-		return nil, err
-	}
-	found, err := DecodeEndpoints(text)
-	if err != nil {
-		return nil, malformed(err)
-	}
-	out, err := h.provider.Adjust(ctx, found)
-	if err != nil {
-		return nil, err
-	}
-	const growth = 32 // bytes that an endpoint can become longer, for example by a TTL
-	return AppendEndpoints(make([]byte, 0, len(text)+growth*len(out)), out), nil
-}
-
-// adjustParts is like adjust, but decodes and encodes the endpoints in parts, so that they are never all in memory.
-func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
-	const arrayStart = 0
-	out := []byte("[")
-	appendPart := func(part []*endpoint.Endpoint) {
-		if isEmpty := len(out) == len("["); isEmpty {
-			bytesRead := in.count
-			growth := bytesRead / 6 // an estimate: endpoints can become longer, for example by a TTL
-			out = slices.Grow(out, int(bytesRead+growth))
+	out := newListWriter()
+	err := h.provider.AdjustParts(ctx, endpointParts(in), func(part []*endpoint.Endpoint) {
+		if out.isEmpty() {
+			growth := in.count / 6 // an estimate: endpoints can become longer, for example by a TTL
+			out.Grow(int(in.count + growth))
 		}
 		for _, e := range part {
-			out = comma(out, arrayStart) // except before the first endpoint
-			out = appendEndpoint(out, e)
+			out.add(e)
 		}
-	}
-	err := h.options.AdjustParts(ctx, endpointParts(in), appendPart)
+	})
 	if err != nil {
 		return nil, err
 	}
-	return append(out, "]\n"...), nil
+	return out.end(), nil
 }
 
 func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
-	if p, ok := h.provider.(PartApplier); ok {
-		in.limit *= partsFactor // the body may be larger, because it is never in memory as a whole
-		return nil, p.ApplyParts(ctx, parts(in))
-	}
-	text, err := in.all()
-	if err != nil {
-		return nil, err
-	}
-	changes, err := DecodeChanges(text)
-	if err != nil {
-		return nil, malformed(err)
-	}
-	return nil, h.provider.Apply(ctx, changes)
+	in.limit *= partsFactor // the body may be larger, because it is never in memory as a whole
+	return nil, h.provider.ApplyParts(ctx, changeParts(in))
 }
 
 // serve returns the HTTP handler of a call. The status is 503 for all errors that may be temporary, see docs/design/protocol.md.

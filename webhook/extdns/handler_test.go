@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -38,25 +40,31 @@ func (f *fake) Filter() (*endpoint.DomainFilter, error) {
 	return f.filter()
 }
 
-func (f *fake) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	if f.records == nil {
-		return []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")}, nil
+func (f *fake) Records(ctx context.Context, ownersAsLabels bool) (_ []byte, err error) {
+	records := []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")}
+	if f.records != nil {
+		records, err = f.records(ctx)
 	}
-	return f.records(ctx)
+	if ownersAsLabels {
+		return []byte("with labels"), err
+	}
+	return extdns.Encode(slices.Values(records), 0), err
 }
 
-func (f *fake) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+// AdjustParts responds with each part as it arrives. Then it adds the result of adjust.
+func (f *fake) AdjustParts(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error {
+	for part, err := range parts {
+		if err != nil {
+			return err
+		}
+		respond(part)
+	}
 	if f.adjust == nil {
-		return in, nil
-	}
-	return f.adjust(ctx, in)
-}
-
-func (f *fake) Apply(ctx context.Context, c *plan.Changes) error {
-	if f.apply == nil {
 		return nil
 	}
-	return f.apply(ctx, c)
+	more, err := f.adjust(ctx, nil)
+	respond(more)
+	return err
 }
 
 func handler(p extdns.Provider, o extdns.Options) http.Handler {
@@ -132,7 +140,8 @@ func TestRequestsGetTheirStatusAndBody(t *testing.T) {
 		{"apply nothing", &fake{}, request("POST", "/records", `{}`), 204, ""},
 		{"apply fails", broken, request("POST", "/records", `{}`), 503, failing.Error()},
 		{"apply malformed", &fake{}, request("POST", "/records", `[]`), 400, "malformed"},
-		{"too large", &fake{}, request("POST", "/records", strings.Repeat(" ", 2000)), 503, "2000 bytes, more than the 1000 allowed"},
+		{"too large", &fake{}, request("POST", "/records", strings.Repeat(" ", 9000)), 503, "9000 bytes, more than the 8000 allowed"},
+		{"too many", &fake{}, request("POST", "/adjustendpoints", strings.Repeat(" ", 2000)), 503, "2000 bytes, more than the 1000 allowed"},
 		{"unknown path", &fake{}, request("GET", "/healthz", ""), 404, "GET /records"},
 		{"unknown method", &fake{}, request("DELETE", "/records", ""), 405, "GET /records"},
 	} {
@@ -220,13 +229,13 @@ func TestBasicAuthRejectsWrongCredentials(t *testing.T) {
 	}
 }
 
-// Below /labels, GET /records returns the result of Options.Labelled if that is set. All other calls are the same.
+// Below /labels, GET /records returns the owners as labels. All other calls are the same.
 func TestLabelledRecordsHaveTheirOwnPath(t *testing.T) {
 	eps := []*endpoint.Endpoint{endpoint.NewEndpoint("a.example.org", "A", "192.0.2.1")}
 	h := handler(&fake{
 		records: func(context.Context) ([]*endpoint.Endpoint, error) { return eps, nil },
 		adjust:  func(_ context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) { return in, nil },
-	}, extdns.Options{Labelled: func(context.Context) ([]byte, error) { return []byte("with labels"), nil }})
+	}, extdns.Options{})
 	for path, want := range map[string]string{"/records": "a.example.org", "/labels/records": "with labels"} {
 		if got := do(h, request("GET", path, "")).Body.String(); !strings.Contains(got, want) {
 			t.Errorf("GET %s: %s, want %s", path, got, want)
@@ -242,9 +251,6 @@ func TestLabelledRecordsHaveTheirOwnPath(t *testing.T) {
 	}
 	if w := do(h, request("POST", "/labels/records", "{}")); w.Code != http.StatusNoContent {
 		t.Errorf("applied with %d", w.Code)
-	}
-	if w := do(handler(&fake{}, extdns.Options{}), request("GET", "/labels/records", "")); w.Code != http.StatusNotFound {
-		t.Errorf("without Options.Labelled: %d", w.Code)
 	}
 }
 
@@ -321,7 +327,7 @@ func TestHugeBodyIsAnswered(t *testing.T) {
 	server := httptest.NewServer(handler(&fake{}, extdns.Options{MaxBody: 1 << 20}))
 	defer server.Close()
 	for _, chunked := range []bool{false, true} {
-		var body io.Reader = bytes.NewReader(make([]byte, 100<<20))
+		var body io.Reader = bytes.NewReader(bytes.Repeat([]byte{' '}, 100<<20))
 		if chunked {
 			body = io.MultiReader(body) // hides the length from net/http
 		}

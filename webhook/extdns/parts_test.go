@@ -21,10 +21,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 )
 
-// inParts is a PartApplier that combines the parts.
-type inParts struct{ fake }
-
-func (p *inParts) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
+// ApplyParts combines the parts.
+func (f *fake) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
 	all := &plan.Changes{}
 	for part, err := range parts {
 		if err != nil {
@@ -35,7 +33,10 @@ func (p *inParts) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes,
 		all.UpdateNew = append(all.UpdateNew, copies(part.UpdateNew)...)
 		all.Delete = append(all.Delete, copies(part.Delete)...)
 	}
-	return p.Apply(ctx, all)
+	if f.apply == nil {
+		return nil
+	}
+	return f.apply(ctx, all)
 }
 
 // copies returns endpoints that stay valid when the next part is read.
@@ -49,19 +50,18 @@ func copies(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	return out
 }
 
-// post sends a body to a PartApplier.
+// post sends changes.
 func post(body []byte) (status int, got *plan.Changes) {
-	p := &inParts{fake{apply: func(_ context.Context, c *plan.Changes) error {
+	p := &fake{apply: func(_ context.Context, c *plan.Changes) error {
 		got = c
 		return nil
-	}}}
+	}}
 	response := do(handler(p, extdns.Options{}), request("POST", "/records", string(body)))
 	return response.Code, got
 }
 
 // checkParts compares the combined parts with the result of encoding/json for the complete body.
-// The handler reads the body in windows of a fixed size. padding is the number of spaces after the opening brace, which shifts the places
-// at which the windows end.
+// padding is the number of spaces after the opening brace, which shifts the places at which reads end.
 func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, padding int) (body []byte) {
 	body, err := json.Marshal(changes)
 	if err != nil {
@@ -98,7 +98,7 @@ func TestPartsEqualStandardLibrary(t *testing.T) {
 	})
 }
 
-// In a large body, parts and windows end at any position.
+// In a large body, parts and reads end at any position.
 func TestLargeChangesAreDecodedInParts(t *testing.T) {
 	const onePart = 1024 // endpoints
 	const shift = 37     // bytes; an arbitrary number
@@ -152,7 +152,7 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 	failing := &refusing{}
 	server := httptest.NewServer(handler(failing, extdns.Options{MaxBody: 1 << 20}))
 	defer server.Close()
-	const belowLimit, aboveLimit = 7 << 20, 9 << 20 // the limit for a PartApplier is eight times MaxBody
+	const belowLimit, aboveLimit = 7 << 20, 9 << 20 // the limit for changes is eight times MaxBody
 	for size, want := range map[int]string{belowLimit: "not now", aboveLimit: "9437184 bytes, more than the 8388608 allowed"} {
 		failing.reads = size == aboveLimit // only reading the body finds that it is too large
 		spaces := bytes.NewReader(bytes.Repeat([]byte{' '}, size))
@@ -173,7 +173,7 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 	}
 }
 
-// refusing is a PartApplier that always fails, with or without reading the changes.
+// refusing is a Provider that always fails, with or without reading the changes.
 type refusing struct {
 	fake
 	reads bool
@@ -188,40 +188,11 @@ func (r *refusing) ApplyParts(_ context.Context, parts iter.Seq2[*plan.Changes, 
 	return errors.New("not now")
 }
 
-// echoParts is an Options.AdjustParts that responds with each part as it arrives.
-func echoParts(_ context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error {
-	for part, err := range parts {
-		if err != nil {
-			return err
+// One endless value must not fill the memory, although changes may be much larger.
+func TestASingleValueIsLimited(t *testing.T) {
+	for _, beginning := range []string{`{"x":"`, `{"create":[{"dnsName":"`} {
+		if status, _ := post([]byte(beginning + strings.Repeat("a", 65<<20) + `"}]}`)); status != http.StatusBadRequest {
+			t.Errorf("%s: status %d", beginning, status)
 		}
-		respond(part)
 	}
-	return nil
-}
-
-// checkAdjustParts compares the response with the one for a body that is decoded at once.
-func checkAdjustParts(t *testing.T, body []byte) {
-	t.Helper()
-	want := do(handler(&fake{}, extdns.Options{}), request("POST", "/adjustendpoints", string(body)))
-	got := do(handler(&fake{}, extdns.Options{AdjustParts: echoParts}), request("POST", "/adjustendpoints", string(body)))
-	bothAreEmpty := got.Body.String() == "[]\n" && want.Body.String() == "null\n"
-	sameBody := got.Body.String() == want.Body.String() || bothAreEmpty
-	succeedsWithOtherBody := got.Code == http.StatusOK && !sameBody
-	if got.Code != want.Code || succeedsWithOtherBody {
-		t.Errorf("%.200q: got %d %.200q, want %d %.200q", body, got.Code, got.Body, want.Code, want.Body)
-	}
-}
-
-func TestAdjustingInPartsGivesTheSameResponse(t *testing.T) {
-	body := sample(10_000)
-	checkAdjustParts(t, body)
-	checkAdjustParts(t, body[:len(body)-len("]\n")]) // many parts were already added to the response
-}
-
-func FuzzAdjustParts(f *testing.F) {
-	for _, body := range unusualBodies {
-		f.Add([]byte(body))
-	}
-	f.Add(sample(2))
-	f.Fuzz(checkAdjustParts)
 }

@@ -1,7 +1,6 @@
 package extdns
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -69,11 +68,12 @@ func isProtocolType(mediaType string) bool {
 // body reads the body of a request, with a size limit. All its errors are temporary: the connection may have been interrupted, and a body
 // above the limit becomes smaller when names are deleted.
 type body struct {
-	from  io.Reader
-	size  int64 // from Content-Length; -1 if unknown
-	limit int64
-	count int64  // bytes that were read
-	ended func() // called after the last read
+	from    io.Reader
+	failure error // why Read has failed, or nil
+	size    int64 // from Content-Length; -1 if unknown
+	limit   int64
+	count   int64  // bytes that were read
+	ended   func() // called after the last read
 }
 
 // newBody returns the body of r, with a maximum size and a deadline.
@@ -103,9 +103,12 @@ func (b *body) Read(p []byte) (int, error) {
 
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
-		return 0, fmt.Errorf("read the request: %w", err)
+		b.failure = fmt.Errorf("read the request: %w", err)
 	case b.count > b.limit:
-		return 0, fmt.Errorf("the request has %d bytes, more than the %d allowed: split the zones over several instances", b.count, b.limit)
+		b.failure = fmt.Errorf("the request has %d bytes, more than the %d allowed: split the zones over several instances", b.count, b.limit)
+	}
+	if b.failure != nil {
+		return 0, b.failure
 	}
 	return n, err
 }
@@ -119,14 +122,4 @@ func (b *body) discardRest() error {
 		return err
 	}
 	return io.EOF
-}
-
-// all reads the complete body.
-func (b *body) all() ([]byte, error) {
-	var all bytes.Buffer
-	if b.size <= b.limit {
-		all.Grow(int(max(b.size, 0)) + bytes.MinRead) // avoids copying the buffer while it grows
-	}
-	_, err := all.ReadFrom(b)
-	return all.Bytes(), err
 }

@@ -187,7 +187,7 @@ func TestAnExistingRecordOfARefusedNamespaceStays(t *testing.T) {
 	claims := []*claim.Claim{createdAt(ownerCreated, ingress("a/www", "nginx", shop, "10.0.0.1")), txtClaim(beforeOwner, "b", name)}
 	r := adjust(t, exclusive(oneView()), policy.Facts{
 		Claims: objects(claims...), Published: records(ep(name + " TXT before")),
-		Object: func(_, host, _ string) (string, bool) { return "crd/b/txt", host == name },
+		RecordObject: func(_, host, _, _ string) (string, bool) { return "crd/b/txt", host == name },
 	}, reportedFor(claims)...)
 	if got := refusedAt(r, name); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("the refused namespaces are %q, want b", got)
@@ -243,13 +243,12 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 }
 
 // The owner of a name is found by the set identifier of its record, although another namespace has the older object.
-func TestRecordObjectTakesPrecedence(t *testing.T) {
+func TestTheOwnerIsFoundBySetIdentifier(t *testing.T) {
 	older := createdAt(1, ingress("a/www", "nginx", wwwHost, "10.0.0.1"))
 	owner := createdAt(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))
 	facts := policy.Facts{
 		Claims:       objects(older, owner),
 		Published:    records(ep(wwwHost+" A 10.0.0.2", id("public/blue"))),
-		Object:       func(string, string, string) (string, bool) { return "ingress/a/www", true },
 		RecordObject: func(_, _, _, setID string) (string, bool) { return "ingress/b/www", setID == "blue" },
 	}
 	r := adjust(t, exclusive(splitHorizon()), facts, ep(wwwHost+" A 10.0.0.2", from("ingress/b/www")))

@@ -37,7 +37,7 @@ func TestADanglingEditHoldsANameUntilItIsConfirmed(t *testing.T) {
 			t.Errorf("%s: got the problems %q, want %q", name, got, c.problem)
 		}
 		for _, isConfirmed := range []bool{false, true} {
-			s.facts.Confirmed = func(_, _ string) bool { return isConfirmed }
+			s.facts.ConfirmedEdit = func(_, _, _ string) bool { return isConfirmed }
 			d := s.adjust(t).Decisions[0]
 			isHeld := d.Detail != nil && d.Detail.Suspicious && strings.Contains(d.Detail.Reason, c.problem)
 			if isHeld != (c.problem != "" && !isConfirmed) {

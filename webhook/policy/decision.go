@@ -55,8 +55,6 @@ type Detail struct {
 	InNoView string      // a warning that annotations leave the host in no view, although the rules alone publish it in this one
 	// Suspicious means that the host is held by an edit of the configuration that looks like a mistake.
 	Suspicious bool
-	// AwaitsObject means that the host is held for an incomplete object. The caller decides how long its records stay.
-	AwaitsObject bool
 	// IsLagging means that the host is held for a reason that is normal for a moment: external-dns and the webhook have read different
 	// versions of its objects, or the site's address is being detected for the first time.
 	IsLagging bool

@@ -18,13 +18,7 @@ import (
 // a user confirms them.
 // A selection (ruleedit.Rule) is what a rule or externalDNSFilters selects, in the form that is stored for this comparison.
 
-// Edits is Parts.Edits if only the objects are known.
-func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
-	return p.InParts(Facts{Claims: claims}).Edits(earlier)
-}
-
 // Edits compares the rules with earlier ones, and returns the dangling edits for Facts.Dangling, and the memory for the next call.
-// It exists for package view.
 func (p Parts) Edits(earlier ruleedit.Memory) ([]ruleedit.Dangling, ruleedit.Memory) {
 	selections, objects := p.run.policy.selections, &inventory{p.run.policy, p.run.facts.Claims}
 	ofConditions, next := earlier.FollowingEdits(selections).Compare(selections, objects)
@@ -161,8 +155,7 @@ func (req *requestInView) matchEdited(edited *rule) certainty {
 // isSubjectTo reports whether an edit is one of the request's view, and no user has confirmed it for the host.
 func (req *requestInView) isSubjectTo(e *danglingEdit) bool {
 	facts, view, host := &req.host.run.facts, req.view.name, req.host.name
-	isConfirmed := facts.Confirmed != nil && facts.Confirmed(view, host) ||
-		facts.ConfirmedEdit != nil && facts.ConfirmedEdit(view, host, e.ground)
+	isConfirmed := facts.ConfirmedEdit != nil && facts.ConfirmedEdit(view, host, e.ground)
 	return e.Rule.View == view && !isConfirmed
 }
 
@@ -194,4 +187,9 @@ func (r *run) suspicionOf(found retention.Finding) string {
 // isDangling reports whether a value in the rules comes from a dangling edit, and so is probably a mistake.
 func (r *run) isDangling(value string) bool {
 	return slices.ContainsFunc(r.danglingEdits, func(e danglingEdit) bool { return e.Value == value })
+}
+
+// EditsOf is Parts.Edits if only the objects are known.
+func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
+	return p.InParts(Facts{Claims: claims}).Edits(earlier)
 }

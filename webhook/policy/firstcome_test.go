@@ -120,7 +120,7 @@ func TestAnUnreadableKindOnlyHoldsNamesThatMayBeContested(t *testing.T) {
 func factsWith(all, published []*claim.Claim) policy.Facts {
 	return policy.Facts{
 		Claims: indexOf(all...).Snapshot(), Published: records(reportedFor(published)...),
-		Object: func(_, name, _ string) (string, bool) {
+		RecordObject: func(_, name, _, _ string) (string, bool) {
 			if i := slices.IndexFunc(published, func(c *claim.Claim) bool { return c.Names(name) }); i >= 0 {
 				return published[i].String(), true
 			}
@@ -249,7 +249,7 @@ func (s scenario) answersFor(t *rapid.T, claims ...*claim.Claim) string {
 		s.published = append(s.published, ep(host+" A 198.51.100.9"))
 	}
 	facts := s.facts()
-	facts.Object = func(_, _, _ string) (string, bool) { return claims[0].String(), true }
+	facts.RecordObject = func(_, _, _, _ string) (string, bool) { return claims[0].String(), true }
 	p, err := policy.New(s.config)
 	if err != nil {
 		t.Fatal(err)

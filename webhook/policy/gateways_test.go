@@ -123,9 +123,9 @@ func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
 func TestARouteWithoutItsGatewayKeepsAnExclusiveName(t *testing.T) {
 	route := createdAt(1, object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Hosts, c.Unserved = nil, c.Hosts }))
 	facts := policy.Facts{
-		Claims:    indexOf(route, createdAt(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))).Snapshot(),
-		Published: records(ep(wwwHost + " A 10.0.0.1")),
-		Object:    func(string, string, string) (string, bool) { return route.Ref.String(), true },
+		Claims:       indexOf(route, createdAt(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))).Snapshot(),
+		Published:    records(ep(wwwHost + " A 10.0.0.1")),
+		RecordObject: func(string, string, string, string) (string, bool) { return route.Ref.String(), true },
 	}
 	same(t, adjust(t, exclusive(oneView()), facts, ep(wwwHost+" A 10.0.0.2", from("ingress/b/www"))).Endpoints, nil)
 }

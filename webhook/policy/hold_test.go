@@ -190,7 +190,7 @@ func TestAnAddressOfADroppedAndAKeptObjectIsKept(t *testing.T) {
 	facts := policy.Facts{Claims: objects(canary, prod), Published: records(ep(shop + " A 203.0.113.5"))}
 	recordsLeftByOwner := map[*claim.Claim]int{prod: 1, canary: 0} // by the object in the ownership record
 	for owner, want := range recordsLeftByOwner {
-		facts.Object = func(string, string, string) (string, bool) { return owner.Ref.String(), true }
+		facts.RecordObject = func(string, string, string, string) (string, bool) { return owner.Ref.String(), true }
 		r := adjust(t, c, facts, ep(shop+" A 203.0.113.5", from(canary.Ref.String())))
 		if len(r.Endpoints) != want {
 			t.Errorf("published for %s: %v stays, want %d", owner.Ref, r.Endpoints, want)
@@ -261,12 +261,4 @@ func TestWhichDecisionsNeedTheExistingRecords(t *testing.T) {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}
-}
-
-func TestTheRewriteOfAPendingHostIsNotHeld(t *testing.T) {
-	pending := policy.Facts{Pending: func(string) (string, bool) { return "it waits", false }}
-	checkRecords(t, map[string]situation{
-		"kept":      {facts: pending, reported: "node/a 10.0.0.1", want: "node/a 10.0.0.1", says: "held: it waits"},
-		"rewritten": {facts: pending, rules: keepingIPv6, reported: "node/a 2001:db8::1", want: "node/a 203.0.113.10", omits: "it waits"},
-	})
 }

@@ -28,9 +28,6 @@ type host struct {
 	ignored    []string       // messages about ignored annotations and classes
 	refused    []Refusal      // the claims that may not use the host
 
-	// A host is pending if its objects have no address at the moment, so that its endpoints come from its existing records.
-	pendingReason string // why the host is pending; "" if it is not
-	onlyRewritten bool   // only the rewritten addresses of the pending host are published
 }
 
 // init builds the host of a name from the endpoints that external-dns reports for it, and returns h. Of the former host, it only keeps
@@ -38,9 +35,6 @@ type host struct {
 func (h *host) init(r *run, name string, entries []entry, noticed noticedAt) *host {
 	*h = host{
 		run: r, name: name, noticed: noticed, disregarded: h.disregarded, reported: h.reported[:0], recs: h.recs[:0], requests: h.requests[:0],
-	}
-	if r.facts.Pending != nil {
-		h.pendingReason, h.onlyRewritten = r.facts.Pending(name)
 	}
 	for _, e := range entries {
 		h.reported = append(h.reported, r.newRec(e.name, e.ep))

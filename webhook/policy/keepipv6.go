@@ -13,8 +13,7 @@ import (
 // ownIPv6 returns the objects' own public IPv6 addresses that keepIPv6 publishes instead of the target's IPv6 addresses.
 func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 	aaaa := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
-	recsAreFromZone := p.host.pendingReason != "" // then they do not show the addresses of the objects
-	if aaaa < 0 || recsAreFromZone {
+	if aaaa < 0 {
 		return nil
 	}
 	return p.keptIPv6(recs[aaaa].targets)

@@ -313,7 +313,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			}
 			r := adjust(t, tt.config, policy.Facts{
 				Claims: seen, Published: records(ep("www.example.org A 198.51.100.9"), ep("www.example.org TXT before")),
-				Object: func(_, _, typ string) (string, bool) {
+				RecordObject: func(_, _, typ, _ string) (string, bool) {
 					if typ == "TXT" && tt.txtOwner != "" {
 						return tt.txtOwner, true
 					}
@@ -391,7 +391,7 @@ func (s scenario) adjusted(t *rapid.T, seed uint64) policy.Result {
 		t.Fatal(err)
 	}
 	facts := s.facts()
-	facts.Object = func(string, string, string) (string, bool) { return "ingress/gone/x", true }
+	facts.RecordObject = func(string, string, string, string) (string, bool) { return "ingress/gone/x", true }
 	r, err := p.Adjust(s.endpoints(seed), facts)
 	if err != nil {
 		t.Fatal(err)

@@ -97,9 +97,6 @@ func (v *verdict) usesOwnAddresses() bool { return v.action == Keep || v.transla
 
 // translate returns what the verdict's target maps the values of one record to, and stores the values without a mapping.
 func (p *publisher) translate(values []string) (mapped []string) {
-	if p.host.pendingReason != "" { // the values are from the zone, so they are translated already
-		return values
-	}
 	if kept := p.keptIPv6(values); len(kept) > 0 {
 		return kept
 	}

@@ -148,14 +148,6 @@ func TestNATWithALostAddress(t *testing.T) {
 	}
 }
 
-// With Facts.Pending, the endpoints come from the zone, and must not be translated again.
-func TestNATOfAPendingHost(t *testing.T) {
-	existing := ep(wwwHost+" A 203.0.113.1", from("ingress/a/www"))
-	facts := policy.Facts{Published: records(existing)}
-	facts.Pending = func(string) (string, bool) { return "it has no address", false }
-	same(t, adjust(t, withNAT(toNAT()), facts, existing).Endpoints, eps(existing))
-}
-
 // A static target would be published anyway. With nat, it matters whether the second object is dropped.
 func TestNATHoldsANameWithAnUndecidedObject(t *testing.T) {
 	internal := policy.Rule{Match: policy.Match{GatewayClasses: []string{"inside"}}, Action: policy.Drop}

@@ -132,12 +132,10 @@ type Facts struct {
 	// Published returns the endpoints that exist in the view's zones for the canonical name, as in the response to GET /records. It is only
 	// called if a name must be held. nil: they are unknown, and holding a name is an UnpublishedError.
 	Published func(view, name string) []*endpoint.Endpoint
-	// Object returns the object for which a record of the view is published, such as "ingress/shop/front". nil: all are unknown.
-	Object func(view, name, typ string) (object string, known bool)
-	// RecordObject is Object for one of several records with the same name and type. setID is without the view's part, as SplitSetID returns
-	// it. nil: Object is used.
+	// RecordObject returns the object for which a record of the view is published, such as "ingress/shop/front". setID is without the view's
+	// part, as SplitSetID returns it. nil: all are unknown.
 	RecordObject func(view, name, typ, setID string) (object string, known bool)
-	// Encrypted reports whether Object lacks the objects of a name, because its ownership records are encrypted. nil: none is.
+	// Encrypted reports whether RecordObject lacks the objects of a name, because its ownership records are encrypted. nil: none is.
 	Encrypted func(view, name string) bool
 
 	// NamespaceLabels returns the labels of a namespace, and whether they are known. nil: all are unknown.
@@ -147,12 +145,6 @@ type Facts struct {
 	IngressClasses []string
 	// LastDefaultClass is the default IngressClass, even if it was deleted since; "": there has been none.
 	LastDefaultClass string
-	// Pending returns why the endpoints of a host were taken from its existing records: its objects have no address at the moment, so
-	// external-dns omits them. "" for all other hosts. With late, only rewritten addresses are returned, and the caller decides how long
-	// the objects' own addresses are kept. nil: no host is pending.
-	//
-	// Deprecated: Pass such hosts in WithoutAddress instead.
-	Pending func(host string) (why string, late bool)
 	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
 	// are no checks.
 	Check func(target, address string, ttl time.Duration) (Health, error)
@@ -175,11 +167,9 @@ type Facts struct {
 	RestoreEnds time.Time
 	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.
 	Interrupted string
-	// Dangling is the result of Policy.Edits. The names that these edits would change are held.
+	// Dangling is the result of Parts.Edits. The names that these edits would change are held.
 	Dangling []ruleedit.Dangling
-	// Confirmed reports whether a user has confirmed the effect of these edits on a name. nil: no name is confirmed.
-	Confirmed func(view, name string) bool
-	// ConfirmedEdit is Confirmed for one of these edits. It exists for package view.
+	// ConfirmedEdit reports whether a user has confirmed the effect of one of these edits on a name. nil: no name is confirmed.
 	ConfirmedEdit func(view, name, ground string) bool
 	// Reverted reports whether a record was published by a change of the configuration that is undone now. typ is "" for A, AAAA and CNAME.
 	// nil: no record was.
@@ -188,13 +178,10 @@ type Facts struct {
 
 // objectOf returns the object in the ownership record of a record. setID is without the view's part.
 func (f *Facts) objectOf(view, name, typ, setID string) (object string, known bool) {
-	switch {
-	case f.RecordObject != nil:
-		return f.RecordObject(view, name, typ, setID)
-	case f.Object != nil:
-		return f.Object(view, name, typ)
+	if f.RecordObject == nil {
+		return "", false
 	}
-	return "", false
+	return f.RecordObject(view, name, typ, setID)
 }
 
 // Result is the result of Adjust.

@@ -159,9 +159,6 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 // publishOwnAddresses publishes the objects' own addresses. mayHaveUnwanted means that recs may contain further addresses, and
 // mayHaveOtherGateways that these may belong to Gateways that the rule does not match.
 func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHaveUnwanted bool) error {
-	if p.host.onlyRewritten { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
-		return nil
-	}
 	for i := range recs {
 		if recs[i].targetErr != nil {
 			return p.holdAddresses(recs, recs[i].targetErr.Error())

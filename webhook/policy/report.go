@@ -38,11 +38,6 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	if out.Action == Drop && out.Rule == Override {
 		hv.noteDropBySetID(decided)
 	}
-	// The objects have no address to keep or to translate, so the existing records stay.
-	if hv.host.pendingReason != "" && !isHeld && decided.usesOwnAddresses() {
-		out.Action, out.Target = Hold, ""
-		decided.reason = hv.host.pendingReason
-	}
 	out.Detail = hv.host.detailOf(decided)
 	if out.Detail != nil {
 		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason
@@ -82,7 +77,6 @@ func (h *host) detailOf(decided *verdict) *Detail {
 		Paused:   decided.isPaused,
 		InNoView: h.inNoView,
 
-		Suspicious:   decided.isSuspicious,
-		AwaitsObject: decided.holds == awaitsObject,
+		Suspicious: decided.isSuspicious,
 	}
 }

@@ -22,7 +22,7 @@ func TestWhatADecisionTellsItsCaller(t *testing.T) {
 		"an interrupted watch":  {reported: front, facts: policy.Facts{Interrupted: "EOF"}},
 		"the first detection":   {rules: allToHub, config: site, objects: front, reported: front, facts: detecting, want: "lagging site"},
 		"a failed detection":    {rules: allToHub, config: site, objects: front, reported: front, want: "site"},
-		"a lost address":        {objects: "ingress/a/x {pending: true}", published: front, want: "awaits"},
+		"a lost address":        {objects: "ingress/a/x {pending: true}", published: front},
 		"a pause":               {objects: front + " {annotations: {DNS/webhook-pause: now}}", reported: front, want: "paused"},
 		"a negated pause":       {objects: front + " {annotations: {DNS/webhook-pause: 'false'}}", reported: front},
 		"only a dropped object": {rules: dropPrivate, objects: front + "; ingress/b/x 10.0.0.1", reported: front},
@@ -44,7 +44,7 @@ func TestWhatADecisionTellsItsCaller(t *testing.T) {
 			d.Detail = &policy.Detail{}
 		}
 		for flag, got := range map[string]bool{
-			"unreported": d.Unreported, "site": d.Site == "hub", "lagging": d.Detail.IsLagging, "awaits": d.Detail.AwaitsObject,
+			"unreported": d.Unreported, "site": d.Site == "hub", "lagging": d.Detail.IsLagging,
 			"paused": d.Detail.Paused, "dropped": len(d.Detail.Dropped) == 1, "conflict": d.Detail.Conflict != "",
 		} {
 			if got != strings.Contains(s.want, flag) {

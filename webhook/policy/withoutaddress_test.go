@@ -122,7 +122,7 @@ func TestPermissionsApplyWithoutAddress(t *testing.T) {
 		t.Errorf("published %v, because %v", r.Endpoints, r.Decisions)
 	}
 	facts.Published = records(existing)
-	facts.Object = func(string, string, string) (string, bool) { return c.Ref.String(), true }
+	facts.RecordObject = func(string, string, string, string) (string, bool) { return c.Ref.String(), true }
 	same(t, adjust(t, config, facts).Endpoints, eps(ep("www.example.org A 203.0.113.9", from("ingressroute/a/www"))))
 }
 

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
-	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // externalDNS is an external-dns without a registry. It owns all names that begin with h.
@@ -40,7 +40,8 @@ func (e *externalDNS) endpoints() (all []*endpoint.Endpoint) {
 }
 
 // synchronize makes a single synchronization.
-func (e *externalDNS) synchronize(ctx context.Context, p extdns.Provider) error {
+func (e *externalDNS) synchronize(ctx context.Context, webhook view.InParts) error {
+	p := view.Whole{InParts: webhook}
 	records, err := p.Records(ctx)
 	if err != nil {
 		return err

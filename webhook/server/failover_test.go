@@ -17,6 +17,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -79,11 +80,11 @@ func newSiteServer(t *testing.T) *siteServer {
 	s.Current().Replace(p)
 
 	requested := &endpoint.Endpoint{DNSName: "www.example.org", RecordType: "A", Targets: endpoint.Targets{"10.0.0.1"}}
-	adjusted, err := p.Adjust(t.Context(), []*endpoint.Endpoint{requested})
+	adjusted, err := view.Whole{InParts: p}.Adjust(t.Context(), []*endpoint.Endpoint{requested})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Apply(t.Context(), &plan.Changes{Create: adjusted}); err != nil {
+	if err := p.ApplyParts(t.Context(), extdns.OnePart(&plan.Changes{Create: adjusted})); err != nil {
 		t.Fatal(err)
 	}
 	s.backend.attempts = 0
@@ -163,7 +164,7 @@ func TestFailoverFollowsAWriteThatWasPlannedWithTheFormerAddress(t *testing.T) {
 		s := newSiteServer(t)
 		go s.failOver(t.Context())
 		externalDNS := leaderOnly{s.Server}
-		adjusted, err := externalDNS.Adjust(t.Context(), []*endpoint.Endpoint{
+		adjusted, err := view.Whole{InParts: externalDNS}.Adjust(t.Context(), []*endpoint.Endpoint{
 			endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"), endpoint.NewEndpoint("zoo.example.org", "A", "10.0.0.1"),
 		})
 		if err != nil {
@@ -173,7 +174,7 @@ func TestFailoverFollowsAWriteThatWasPlannedWithTheFormerAddress(t *testing.T) {
 		s.address = newAddress
 		s.sites.signal()
 		synctest.Wait()
-		if err := externalDNS.Apply(t.Context(), &plan.Changes{Create: adjusted[1:]}); err != nil {
+		if err := externalDNS.ApplyParts(t.Context(), extdns.OnePart(&plan.Changes{Create: adjusted[1:]})); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -195,7 +196,7 @@ func TestFailoverIsLimited(t *testing.T) {
 				restore := backend.Change{Old: wwwWith(newAddress), New: wwwWith(oldAddress)}
 				_ = s.backend.Backend.Apply(t.Context(), "example.org", []backend.Change{restore}) // the address may already be the old one
 				s.address = newAddress
-				if _, err := s.Current().Records(t.Context()); err != nil {
+				if _, err := s.Current().Labelled(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				s.moveRecords(t.Context(), limit)

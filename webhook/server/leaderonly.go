@@ -10,7 +10,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
-	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -19,20 +18,8 @@ import (
 // Only Filter always works, because external-dns exits if it does not receive the domain filter at startup.
 type leaderOnly struct{ *Server }
 
-var _ extdns.PartApplier = leaderOnly{}
-
 // Filter implements extdns.Provider.
 func (l leaderOnly) Filter() (*endpoint.DomainFilter, error) { return l.Current().Filter() }
-
-// Records implements extdns.Provider.
-func (l leaderOnly) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	ctx, done, err := l.begin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return l.Current().Records(ctx)
-}
 
 // Labelled returns the records with their owners as labels.
 func (l leaderOnly) Labelled(ctx context.Context) (view.Labelled, error) {
@@ -44,17 +31,7 @@ func (l leaderOnly) Labelled(ctx context.Context) (view.Labelled, error) {
 	return l.Current().Labelled(ctx)
 }
 
-// Adjust implements extdns.Provider.
-func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	ctx, done, err := l.beginAdjust(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return l.Current().Adjust(ctx, in)
-}
-
-// AdjustParts implements AdjustParts of extdns.Options.
+// AdjustParts implements extdns.Provider.
 func (l leaderOnly) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
@@ -66,12 +43,7 @@ func (l leaderOnly) AdjustParts(
 	return l.Current().AdjustParts(ctx, parts, respond)
 }
 
-// Apply implements extdns.Provider.
-func (l leaderOnly) Apply(ctx context.Context, changes *plan.Changes) error {
-	return l.ApplyParts(ctx, func(yield func(*plan.Changes, error) bool) { yield(changes, nil) })
-}
-
-// ApplyParts implements extdns.PartApplier.
+// ApplyParts implements extdns.Provider.
 func (l leaderOnly) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
 	inTerm, done, err := l.leadership.begin(ctx)
 	if l.continuesLocally(err) {

@@ -36,7 +36,7 @@ func TestStandbyWritesOnlyItsLocalViews(t *testing.T) {
 	s.views.Store(new(view.Switch))
 	s.Current().Replace(provider)
 	s.leadership.useElection(election.Config{Leases: &leaseClient{leaseServer: &leaseServer{}}, Name: "a", Identity: "a", Log: log}, nil, nil)
-	standby := leaderOnly{s}
+	standby := view.Whole{InParts: leaderOnly{s}}
 	www := []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1")}
 
 	if _, err := standby.Adjust(t.Context(), www); !alreadyLogged(err) {
@@ -44,7 +44,7 @@ func TestStandbyWritesOnlyItsLocalViews(t *testing.T) {
 	}
 
 	s.file.Store(&config.File{Views: []config.View{{Backend: config.Section{Settings: &zonefile.Config{LocalServer: "ns.*"}}}}})
-	standby.await(t.Context())
+	leaderOnly{s}.await(t.Context())
 	desired, err := standby.Adjust(t.Context(), www)
 	if err != nil {
 		t.Fatal(err)

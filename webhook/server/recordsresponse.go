@@ -29,20 +29,8 @@ type encodedResponse struct {
 	body    []byte
 }
 
-// The values for the parameter labelled.
-const ownersAsLabels, ownersAsRecords = true, false
-
-// withLabels returns the records with their owners as labels.
-func (r *recordsResponse) withLabels(ctx context.Context) ([]byte, error) {
-	return r.get(ctx, ownersAsLabels)
-}
-
-// withOwnershipRecords returns the records as other webhooks do.
-func (r *recordsResponse) withOwnershipRecords(ctx context.Context) ([]byte, error) {
-	return r.get(ctx, ownersAsRecords)
-}
-
-func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error) {
+// Records implements extdns.Provider.
+func (r *recordsResponse) Records(ctx context.Context, labelled bool) ([]byte, error) {
 	records, err := r.records(ctx)
 	if err != nil {
 		return nil, err
@@ -75,7 +63,7 @@ func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
 	lastSize := int(r.lastSize.Load())
 	roomToGrow := lastSize / 64 // so that a few more records need no second allocation
 	capacity := max(bytesPerRecord*records.Len(), lastSize+roomToGrow)
-	body := extdns.AppendAll(make([]byte, 0, capacity), records.All())
+	body := extdns.Encode(records.All(), capacity)
 	r.lastSize.Store(int64(len(body)))
 	r.encoded.Store(&encodedResponse{records, body})
 	return body

@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,18 +36,19 @@ func TestResponseIsReused(t *testing.T) {
 	response := &recordsResponse{records: p.Labelled}
 	get := func(labelled bool) []byte {
 		t.Helper()
-		body, err := response.get(t.Context(), labelled)
+		body, err := response.Records(t.Context(), labelled)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return body
 	}
 
+	const ownersAsLabels, ownersAsRecords = true, false
 	if text := string(get(ownersAsLabels)); !strings.Contains(text, `"owner":"us"`) || strings.Contains(text, "heritage") {
 		t.Errorf("got %s, want the owner as a label", text)
 	}
-	records, err := p.Records(t.Context())
-	if got, want := get(ownersAsRecords), extdns.AppendEndpoints(nil, records); err != nil || !bytes.Equal(got, want) {
+	records, err := view.Whole{InParts: p}.Records(t.Context())
+	if got, want := get(ownersAsRecords), extdns.Encode(slices.Values(records), 0); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %s without labels, want %s (%v)", got, want, err)
 	}
 

@@ -231,18 +231,21 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	go s.followConfirmations(ctx)
 }
 
+// protocol implements extdns.Provider.
+type protocol struct {
+	leaderOnly
+	*recordsResponse
+}
+
 // protocolHandler returns the handler for the requests of external-dns.
 func (s *Server) protocolHandler(ctx context.Context, settings config.Server, password string) http.Handler {
 	provider := leaderOnly{s}
 	records := &recordsResponse{records: provider.Labelled}
 	options := extdns.Options{
-		User:        settings.BasicAuth.Username,
-		Password:    password,
-		Observe:     s.metrics.Request,
-		Told:        alreadyLogged,
-		Records:     records.withOwnershipRecords,
-		Labelled:    records.withLabels,
-		AdjustParts: provider.AdjustParts,
+		User:     settings.BasicAuth.Username,
+		Password: password,
+		Observe:  s.metrics.Request,
+		Told:     alreadyLogged,
 		// If a request can wait for longer than MaxWait, the time for working on it only begins after the wait.
 		BudgetAfterWait: max(settings.StandbyWait, settings.IdleWait) > settings.MaxWait,
 	}
@@ -262,7 +265,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 		}
 		options.Wait = poll.wait
 	}
-	return s.activity.observe(s.readyz.observe(extdns.Handler(provider, options, s.log)))
+	return s.activity.observe(s.readyz.observe(extdns.Handler(protocol{provider, records}, options, s.log)))
 }
 
 // newProvider returns a provider with the views of a configuration. backends has one backend for each view.

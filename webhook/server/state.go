@@ -21,12 +21,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // savedState is what protects names and must survive a restart or a change of the leader. docs/design lists what else protects names, and
 // where that is stored.
 type savedState struct {
-	Deletions  []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
+	Deletions  []deletion.Blocked           `json:"blockedDeletions,omitempty"`
 	Targets    healthcheck.State            `json:"targets,omitempty"`
 	Backends   map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits      view.Edits                   `json:"edits,omitzero"`

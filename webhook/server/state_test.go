@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // serverWithBlockedDeletions returns a Server that stores its state in a Lease, and has blocked the deletions of some namespaces.
@@ -26,9 +27,9 @@ func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces in
 		t.Fatal(err)
 	}
 
-	var blocked []view.BlockedDeletions
+	var blocked []deletion.Blocked
 	for i := range namespaces {
-		blocked = append(blocked, view.BlockedDeletions{
+		blocked = append(blocked, deletion.Blocked{
 			View: "public", Zone: "example.org", Owner: "default", Namespace: fmt.Sprintf("team-%d", i), Share: 0.5, Since: time.Now(),
 		})
 	}

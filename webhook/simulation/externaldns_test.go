@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 )
 
-// protocolClient passes the calls of external-dns to a webhook as HTTP requests, without a socket. It implements extdns.Provider.
+// protocolClient passes the calls of external-dns to a webhook as HTTP requests, without a socket. It implements externaldns.Webhook.
 type protocolClient struct {
 	handler  func() http.Handler // returns the handler of the current webhook
 	base     string              // "" or "/labels"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -18,24 +19,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// Adjust applies the rules to the endpoints that external-dns found, and returns what each view publishes, in the form in which the views'
-// backends will list it: otherwise external-dns would plan the same changes again and again.
-func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	out := make([]*endpoint.Endpoint, 0, len(in))
-	onePart := func(yield func([]*endpoint.Endpoint, error) bool) { yield(in, nil) }
-	err := p.AdjustParts(ctx, onePart, func(part []*endpoint.Endpoint) {
-		for _, e := range part {
-			out = append(out, e.DeepCopy())
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// AdjustParts is Adjust for endpoints that arrive in parts. It passes the result to respond, also in parts. Each part is only valid until
-// the next one. After an error, the result is incomplete and must not be used.
+// AdjustParts applies the rules to the endpoints that external-dns found, and responds with what each view publishes, in the form in which
+// the views' backends will list it: otherwise external-dns would plan the same changes again and again. Each part is only valid until the
+// next one. After an error, the result is incomplete and must not be used.
 func (p *Provider) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
@@ -87,10 +73,8 @@ type adjustSettings struct {
 
 	dryRun, thorough, otherSources bool
 
-	reportRefusals func(ctx context.Context, refused []policy.Refusal) // may be nil
-	notifyUsers    func(ctx context.Context, notices []Notice)         // may be nil
-	log            *slog.Logger
-	metrics        *Metrics
+	log     *slog.Logger
+	metrics *Metrics
 }
 
 // run reads the whole request, and responds to it.
@@ -138,7 +122,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err := call.decide(ctx, in.parts(a.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
-	notices := call.conclude(ctx)
+	obstructed := call.conclude(ctx)
 	kept, err := a.retainer.recordsToKeep(ctx, &adjusted{
 		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused, special: call.special,
 	})
@@ -154,16 +138,11 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if a.registry.UsesTXTRecords() && a.externalDNS.updateMigrationLabels(snapshot, a.deletions.IsRequested, time.Now()) {
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
-	notices = append(notices, kept.notices...)
-	call.policies.explainFailovers(notices)
 	a.obstacles.set(&adjustObstacles{
-		snapshot: snapshot, notices: notices, decisions: call.special,
+		snapshot: snapshot, outside: call.outside, obstructed: slices.Concat(obstructed, kept.ofOthers), decisions: call.special,
 		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,
 	}, a.views, a.registry)
-	a.noticedHosts.Store(noticedHostsOf(notices, call.special, a.results.current().unpublished, claims))
-	if a.notifyUsers != nil {
-		a.notifyUsers(ctx, notices)
-	}
+	a.noticedHosts.Store(call.hostsToReport(slices.Concat(obstructed, kept.announced)))
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		a.synchronization.Adjusted(synchronization.Adjustment{
 			Objects: claims, ListedAt: snapshot.ListedAt, Requested: nameCount, OutdatedHosts: outdatedHosts,

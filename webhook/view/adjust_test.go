@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -224,7 +224,7 @@ func TestAdjustClonesIntoViews(t *testing.T) {
 func TestAppliedRecordsShareNothingWithTheRequest(t *testing.T) {
 	r := start(t, one())
 	body := []byte(`{"create":[{"dnsName":"www.example.org","targets":["some text"],"recordType":"TXT"}]}`)
-	changes, err := extdns.DecodeChanges(body)
+	changes, err := fromJSON[*plan.Changes](body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,11 +78,7 @@ func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	a.others.addTo(ctx, a.log, decided, last)
 	a.results.set(decided)
 	a.round.end(ctx, a.log, a.metrics)
-	refused := refusalsOf(a.special)
-	a.holders.Store(new(a.rules.InParts(a.known).Holders(refused)))
-	if a.reportRefusals != nil {
-		a.reportRefusals(ctx, refused)
-	}
+	a.holders.Store(new(a.rules.InParts(a.known).Holders(refusalsOf(a.special))))
 }
 
 // noteDecisions keeps what publish and conclude need of the decisions of a part.
@@ -138,24 +134,20 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	return nil
 }
 
-// conclude logs the result of all parts, and returns the notices for the users of objects.
-func (a *adjusting) conclude(ctx context.Context) []Notice {
+// conclude logs the result of all parts, and returns the names that their existing records keep from being as requested.
+func (a *adjusting) conclude(ctx context.Context) (obstructed []requestedName) {
 	a.decisionLog.logRefusals(ctx, a.log, a.metrics, a.refused)
-	var unusual []policy.Decision
-	for i := range a.special {
-		if d := &a.special[i]; d.Detail != nil && !a.round.isUsualLag(d) {
-			unusual = append(unusual, *d)
-		}
+	for i := range a.refused {
+		r := &a.refused[i]
+		obstructed = append(obstructed, requestedName{hostKey{r.view.Name, r.key.Name}, r.object})
 	}
-	notices := append(noticesOf(unusual, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
 	if a.others != nil {
-		notices = append(notices, a.others.sortedNotices()...)
+		obstructed = append(obstructed, a.others.contestedNames...)
 	}
 	if a.comparesRecords {
-		notices = append(notices, a.mismatches.report(ctx, a.log, a.metrics, a.differences, a.snapshot)...)
-		notices = append(notices, a.noticesWithoutAddress(time.Now())...)
+		obstructed = append(obstructed, a.mismatches.report(ctx, a.log, a.metrics, a.differences, a.snapshot)...)
 	}
-	return notices
+	return obstructed
 }
 
 // decidedUpTo returns synchronization.Adjustment.DecidedUpTo.

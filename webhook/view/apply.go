@@ -18,13 +18,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// Apply makes the changes, in each zone independently. A failed change does not stop other changes, and is named in the error.
-func (p *Provider) Apply(ctx context.Context, changes *plan.Changes) error {
-	return p.ApplyParts(ctx, func(yield func(*plan.Changes, error) bool) { yield(changes, nil) })
-}
-
-// ApplyParts is Apply for changes that arrive in parts. Each part is only valid until the next one is requested. If parts yields an error,
-// the changes are incomplete, and none is made.
+// ApplyParts makes the changes, in each zone independently. A failed change does not stop other changes, and is named in the error. Each
+// part is only valid until the next one is requested. If parts yields an error, the changes are incomplete, and none is made.
 func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
 	return p.applier.applyIn(ctx, allViews, parts)
 }

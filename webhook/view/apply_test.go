@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -393,7 +394,7 @@ func TestAPanicWhileDeletionsAreReviewedLeavesNothingLocked(t *testing.T) {
 	s := one()
 	s.change = func(c *view.Config) {
 		c.MinDeletes = 1
-		c.Warn = func(context.Context, string, string) { panic("in the review") }
+		c.Log = slog.New(slog.NewTextHandler(panicOnErrors{}, &slog.HandlerOptions{Level: slog.LevelError}))
 	}
 	r := start(t, s)
 	all := eps{a("a.example.org", "10.0.0.1"), a("b.example.org", "10.0.0.1")}
@@ -406,3 +407,8 @@ func TestAPanicWhileDeletionsAreReviewedLeavesNothingLocked(t *testing.T) {
 		t.Errorf("the next Adjust returns %d records, want %d", got, len(all))
 	}
 }
+
+// panicOnErrors is a log that cannot be written.
+type panicOnErrors struct{}
+
+func (panicOnErrors) Write([]byte) (int, error) { panic("in the review") }

@@ -45,7 +45,7 @@ func (k *fullIndex) Snapshot() claim.Facts { return k.facts.Snapshot() }
 func BenchmarkAdjust(b *testing.B) {
 	const n = 100_000
 	in, x := manyIngresses(n)
-	body := extdns.AppendEndpoints(nil, in)
+	body := extdns.Encode(slices.Values(in), 0)
 	s := hub()
 	s.change = func(c *view.Config) { c.Claims = &fullIndex{facts: x} }
 	r := start(b, s)
@@ -60,7 +60,7 @@ func BenchmarkAdjust(b *testing.B) {
 	}
 	decode := func(b *testing.B) {
 		var err error
-		if decoded, err = extdns.DecodeEndpoints(body); err != nil {
+		if decoded, err = fromJSON[eps](body); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -78,7 +78,7 @@ func BenchmarkAdjust(b *testing.B) {
 	step("all", func(b *testing.B) {
 		decode(b)
 		adjusted := r.adjust(b, decoded...)
-		_ = extdns.AppendEndpoints(make([]byte, 0, len(body)), adjusted) // only the time of encoding matters
+		_ = extdns.Encode(slices.Values(adjusted), len(body)) // only the time of encoding matters
 		if len(adjusted) != n || adjusted[0].Targets[0] != "203.0.113.10" {
 			b.Fatalf("%d endpoints, the first %v", len(adjusted), adjusted[0])
 		}
@@ -177,9 +177,9 @@ func BenchmarkSynchronization(b *testing.B) {
 	for _, e := range in {
 		all = append(all, owned(e)...)
 	}
-	body := extdns.AppendEndpoints(nil, in)
+	body := extdns.Encode(slices.Values(in), 0)
 	adjust := func() {
-		decoded, err := extdns.DecodeEndpoints(body)
+		decoded, err := fromJSON[eps](body)
 		if err != nil {
 			b.Fatal(err)
 		}

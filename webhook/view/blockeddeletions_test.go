@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // 100 of 120 objects are deleted by mistake, and the deletion limit keeps their names. While they are restored, the webhook restarts, its
@@ -23,7 +24,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var before []view.BlockedDeletions
+		var before []deletion.Blocked
 		if err := json.Unmarshal(state, &before); err != nil {
 			t.Fatal(err)
 		}
@@ -52,8 +53,8 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup
-				dns, _ := withDefaultDelays(t, func(c *setup) { s = *c }) // keeps the setup for reloads and restarts
-				if strings.Contains(name, "owner unknown") {              // the webhook is configured with a different owner ID than external-dns
+				dns := withDefaultDelays(t, func(c *setup) { s = *c }) // keeps the setup for reloads and restarts
+				if strings.Contains(name, "owner unknown") {           // the webhook is configured with a different owner ID than external-dns
 					dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 					dns.configure(t, s)
 				}
@@ -96,7 +97,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 // A webhook blocks deletions in its first minute, and the objects are restored. A later deletion in that namespace is not blocked.
 func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		all := ingressesIn("a", 120)
 		dns.setObjects(all)
 		dns.settle(t)
@@ -142,7 +143,7 @@ func TestBlockedDeletionsDoNotCountAgainstLaterOnes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				synchronizeFor := func(d time.Duration) {
 					for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
 						dns.synchronize(t)
@@ -170,7 +171,7 @@ func TestBlockedDeletionsDoNotCountAgainstLaterOnes(t *testing.T) {
 func TestNamesThatARevertMayDeleteDoNotRaiseTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s setup
-		dns, _ := withDefaultDelays(t, func(c *setup) { s = *c })
+		dns := withDefaultDelays(t, func(c *setup) { s = *c })
 		withRule := func(rule policy.Rule, objects []object) {
 			s.views[0].Rules = []policy.Rule{rule}
 			dns.configure(t, s)

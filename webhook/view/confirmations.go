@@ -49,20 +49,6 @@ func (p *Provider) MayNeedConfirmation() bool {
 	return len(dangling) > 0 || p.deletions.MayNeedConfirmation()
 }
 
-// Confirm is UseConfirmations for every ground of these names.
-//
-// Deprecated: Use UseConfirmations, which releases nothing that the user has not seen.
-func (p *Provider) Confirm(names []NameInView) (open []NameInView) {
-	all := make([]Confirmation, len(names))
-	for i, n := range names {
-		all[i] = Confirmation{View: n.View, Host: n.Host}
-	}
-	for _, c := range p.UseConfirmations(all) {
-		open = append(open, NameInView{c.View, c.Host})
-	}
-	return open
-}
-
 // UseConfirmations replaces the confirmations, and returns those that are still needed. The caller must discard the others, and should
 // call it again until none is left.
 //

@@ -28,9 +28,6 @@ import (
 // maxLogLines is how many records one call logs separately. Further records are only counted.
 const maxLogLines = 100
 
-// maxDroppedNotices limits how many newly excluded names get an Event in one Adjust.
-const maxDroppedNotices = 1000
-
 // hostKey is a name in a view.
 type hostKey struct{ view, name string }
 
@@ -177,7 +174,6 @@ type decisionRound struct {
 	failing        map[string]int     // number of names with a failing health check, by view
 	changed        int                // number of decisions that are new or have changed
 	logged         map[slog.Level]int // number of these that are logged; the others must not displace the warnings
-	dropped        []policy.Decision  // new decisions that exclude a name, at most maxDroppedNotices
 }
 
 // newRound returns an empty round for about this number of names.
@@ -242,9 +238,6 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			}
 			continue
 		}
-		if needsDroppedNotice(d) && len(round.dropped) < maxDroppedNotices {
-			round.dropped = append(round.dropped, *d)
-		}
 		if round.logged[level] < maxLogLines || debug {
 			log.Log(ctx, level, "decision", "decision", d.String(), "view", d.View)
 			round.logged[level]++
@@ -281,14 +274,6 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 	}
 	round.current[key] = latest
 	return isNew || latest.isUsualLag(round.previousStart) && !latest.isUsualLag(round.start)
-}
-
-// needsDroppedNotice reports whether the objects of a name get an Event because it is excluded. Objects that are not allowed to use the
-// name are reported separately, through Config.Refused.
-func needsDroppedNotice(d *policy.Decision) bool {
-	excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
-	isDenied := d.Rule == policy.Refused
-	return excludes && !isDenied && d.Rule != policy.Implied // a wildcard certificate is no request for a name
 }
 
 // end stores the decisions in the decisionLog, and their numbers in the metrics.

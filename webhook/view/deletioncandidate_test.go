@@ -1,7 +1,6 @@
 package view_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const (
@@ -27,26 +27,23 @@ const (
 	keepUnreported = 5 * time.Minute // for names whose objects external-dns does not report
 )
 
-// withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings records calls of
-// Config.Warn.
-func withDefaultDelays(t *testing.T, change func(*setup)) (dns *externalDNS, warnings *[]string) {
-	warnings = &[]string{}
+// withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays.
+func withDefaultDelays(t *testing.T, change func(*setup)) *externalDNS {
 	s := one()
 	s.change = func(c *view.Config) {
 		c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
-		c.Warn = func(_ context.Context, reason, message string) { *warnings = append(*warnings, reason+": "+message) }
 	}
 	if change != nil {
 		change(&s)
 	}
-	dns = newExternalDNS(t, one(), externaldns.Config{
+	dns := newExternalDNS(t, one(), externaldns.Config{
 		TXTOwnerID:            "me",
 		ManagedDNSRecordTypes: []string{"A", "TXT"},
 		TXTPrefix:             "_owner-%{record_type}.",
 	})
 	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: "_owner-%{record_type}."})
 	dns.configure(t, s)
-	return dns, warnings
+	return dns
 }
 
 // isPublished reports whether a host has an address.
@@ -195,7 +192,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, func(s *setup) {
+				dns := withDefaultDelays(t, func(s *setup) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
 				www := ingressFor("", "www.example.org")
@@ -240,7 +237,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 // A record that an object requests beside the address of another object is deleted after the same delay.
 func TestOtherRecordTypesAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		www := ingressFor("", "www.example.org")
 		spf := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "shop", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
@@ -285,7 +282,7 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 // in one namespace do not block those in another.
 func TestMassDeletionIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, warnings := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		a, b := ingressesIn("a", 30), ingressesIn("b", 100)
 		wantNames := func(when string, want int) {
 			t.Helper()
@@ -300,16 +297,20 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		// Namespace a deletes two objects, which is below the limit. Namespace b deletes all, which is blocked.
 		dns.setObjects(a[2:])
 		wantNames("deleted", len(a)+len(b))
-		if len(*warnings) > 0 || len(dns.rig.Health().Stopped) > 0 {
-			t.Errorf("warned at once: %q", *warnings)
+		if len(dns.rig.Problems()) > 0 || len(dns.rig.Health().Stopped) > 0 {
+			t.Errorf("there are problems at once: %v", dns.rig.Problems())
 		}
 		time.Sleep(deleteAfter)
 		wantNames("after the delay", len(a[2:])+len(b))
 
 		const why = `refused to delete 100 records in view public, ` +
 			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
-		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(dns.rig.Health().Stopped) != 1 {
-			t.Errorf("the warnings are %q, want once %q", *warnings, why)
+		problems := problem.Where(dns.rig.Problems(), func(k problem.Kind) bool { return k == problem.DeletionsRefused })
+		if len(problems) != 1 || !strings.HasPrefix(problems[0].Message, why) {
+			t.Errorf("the problems are %v, want once %q", problems, why)
+		}
+		if logged := strings.Count(dns.rig.log.String(), "refused to delete many"); logged != 1 || len(dns.rig.Health().Stopped) != 1 {
+			t.Errorf("it is logged %d times, and the health is %+v", logged, dns.rig.Health())
 		}
 		if n := dns.rig.counter(t, "spokedns_deletions_refused_total", "object_namespace", "b"); n != 100 {
 			t.Errorf("%v refused deletions are counted", n)
@@ -353,7 +354,7 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				a, b := ingressesIn("a", c.missing), ingressesIn("b", c.others)
 				dns.setObjects(slices.Concat(a, b))
 				dns.settle(t)
@@ -491,7 +492,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				}
 			}
 
-			dns, _ := withDefaultDelays(t, usePartialIndex)
+			dns := withDefaultDelays(t, usePartialIndex)
 			model := newRetentionModel()
 			for i, current := range steps {
 				switch current.action {
@@ -566,7 +567,7 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				for _, objects := range c.before {
 					dns.setObjects(objects)
 					time.Sleep(time.Second)

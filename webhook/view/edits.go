@@ -83,8 +83,7 @@ type editMonitor struct {
 	earlier   *ruleEdits
 	deletions *deletion.Tracker
 	log       *slog.Logger
-	warn      func(ctx context.Context, reason, message string) // see Config.Warn
-	save      func(ctx context.Context)                         // see Config.Save
+	save      func(ctx context.Context) // see Config.Save
 }
 
 // find returns the edits that are dangling now, and hold names.
@@ -115,9 +114,6 @@ func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 			continue
 		}
 		m.log.WarnContext(ctx, "an edit of the configuration looks like a mistake", "view", p.View, "reason", p.Message)
-		if m.warn != nil {
-			m.warn(ctx, string(p.Kind), p.Message)
-		}
 	}
 }
 

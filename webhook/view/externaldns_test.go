@@ -228,7 +228,7 @@ func (dns *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.En
 	if err != nil {
 		return nil, err
 	}
-	if in, err = extdns.DecodeEndpoints(body); err != nil {
+	if in, err = fromJSON[eps](body); err != nil {
 		return nil, err
 	}
 	out, err := dns.webhook.Adjust(context.Background(), in)
@@ -241,7 +241,7 @@ func (dns *externalDNS) ApplyChanges(ctx context.Context, changes *plan.Changes)
 	if err != nil {
 		return err
 	}
-	if changes, err = extdns.DecodeChanges(body); err != nil {
+	if changes, err = fromJSON[*plan.Changes](body); err != nil {
 		return err
 	}
 	return dns.webhook.Apply(ctx, changes)
@@ -252,7 +252,7 @@ func (dns *externalDNS) GetDomainFilter() endpoint.DomainFilterInterface {
 }
 
 func throughJSON(in eps) (out eps) {
-	if err := json.Unmarshal(extdns.AppendEndpoints(nil, in), &out); err != nil {
+	if err := json.Unmarshal(extdns.Encode(slices.Values(in), 0), &out); err != nil {
 		panic(err)
 	}
 	return out
@@ -439,4 +439,9 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 	if left := lines(dns.rig.records(t)); left != "" {
 		rt.Errorf("left behind:\n%s", left)
 	}
+}
+
+func fromJSON[T any](body []byte) (decoded T, err error) {
+	err = json.Unmarshal(body, &decoded)
+	return decoded, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -181,7 +182,7 @@ func TestAWildcardAndItsReplacementDoNotShareAnOwnershipRecord(t *testing.T) {
 			s.request("a public " + requested + " 10.1.0.1")
 			s.expect(manual, "198.51.100.9", noAddress)
 			s.expect(requested, noAddress, "10.1.0.1")
-			s.expectNotice(view.Refused, "--txt-wildcard-replacement")
+			s.expectReport(report.Refused, "--txt-wildcard-replacement")
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -121,7 +122,7 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 			s.request("a public blog 10.1.0.1", "a public www 10.1.0.1", "a public api 10.1.0.1")
 		}
 		second.request("a internal blog 10.1.0.1")
-		second.expectNotice(view.Leaving, "spokedns confirm")
+		second.expectReport(report.StillPublished, "spokedns confirm")
 		for _, label := range []string{"blog", "www", "api"} {
 			second.expect(label, hubAddress, "10.1.0.1")
 			if n := second.rig.Explain(label + ".example.org")[0]; n.Situation != view.Taken || !n.DeletionBlocked {
@@ -130,8 +131,8 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 		}
 		check(t, "may need a confirmation", fmt.Sprint(second.rig.MayNeedConfirmation()), "true")
 
-		confirmed := []view.NameInView{{View: "public", Host: "blog.example.org"}, {View: "public", Host: "api.example.org"}}
-		second.rig.Confirm(confirmed)
+		confirmed := []view.Confirmation{{View: "public", Host: "blog.example.org"}, {View: "public", Host: "api.example.org"}}
+		second.rig.UseConfirmations(confirmed)
 		runSpokes(time.Minute, second)
 		second.expect("blog", noAddress, "10.1.0.1")
 		second.expect("api", noAddress, "10.1.0.1")
@@ -141,7 +142,7 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 		runSpokes(30*time.Minute, second)
 		second.expect("blog", hubAddress, "10.1.0.1")
 		second.expect("api", hubAddress, "10.1.0.1")
-		check(t, "confirmations that a restart would use again", fmt.Sprint(second.rig.Confirm(confirmed)), "[]")
+		check(t, "confirmations that a restart would use again", fmt.Sprint(second.rig.UseConfirmations(confirmed)), "[]")
 	})
 }
 

@@ -25,7 +25,7 @@ func (l Labelled) label(e *endpoint.Endpoint) {
 	l.migrating.label(l.views, e) // ownership.MayMigrate
 }
 
-// WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.
+// WithOwnershipRecords returns the same records with ownership records instead of their labels.
 func (l Labelled) WithOwnershipRecords() Labelled {
 	l.withOwnership = true
 	return l
@@ -40,13 +40,6 @@ func (l Labelled) Len() int {
 		return 0
 	}
 	return l.records.Len()
-}
-
-// FindOwners looks up the owners of the records in advance, so that later calls of All are faster.
-func (l Labelled) FindOwners() {
-	if l.records != nil {
-		l.records.Labelled() // remembers the owners
-	}
 }
 
 // All yields the records. Each is only valid until the next one. Ownership records are included if labels cannot replace them.
@@ -71,7 +64,7 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 // fromZones yields the records before label is applied to them. Where possible, labels take the place of the ownership records.
 func (l Labelled) fromZones() iter.Seq[*endpoint.Endpoint] {
 	if l.replaced != nil {
-		return slices.Values(l.records.Endpoints()) // includes the ownership records, as Provider.Records does
+		return slices.Values(l.records.Endpoints()) // includes the ownership records
 	}
 	if l.withOwnership {
 		return l.records.All()

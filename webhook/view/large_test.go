@@ -3,6 +3,7 @@ package view_test
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // memoryMeter is a backend that measures the memory in use when it receives changes.
@@ -89,7 +91,7 @@ func TestMemoryOfALargeApply(t *testing.T) {
 		return meter
 	}
 	r := start(t, s)
-	h := extdns.Handler(r, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
+	h := extdns.Handler(onlyChanges{r.Provider}, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
 
 	postStreamedChanges(t, h, func(to io.Writer) {
 		fmt.Fprint(to, "{")
@@ -136,3 +138,8 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	c.n += int64(n)
 	return n, err
 }
+
+// onlyChanges is an extdns.Provider that lists no records.
+type onlyChanges struct{ view.InParts }
+
+func (onlyChanges) Records(context.Context, bool) ([]byte, error) { return nil, errors.ErrUnsupported }

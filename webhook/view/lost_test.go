@@ -79,7 +79,7 @@ func (dns *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) 
 // withDefaultDelaysAndFlags is withDefaultDelays with other flags of external-dns.
 func withDefaultDelaysAndFlags(t *testing.T, flags ownership.Config) *externalDNS {
 	flags.Registry, flags.TXTOwnerID = "txt", "me"
-	dns, _ := withDefaultDelays(t, nil)
+	dns := withDefaultDelays(t, nil)
 	dns.webhookRegistry = ownership.New(flags)
 	dns.config.TXTPrefix = flags.TXTPrefix
 	dns.config.TXTSuffix = flags.TXTSuffix
@@ -131,7 +131,7 @@ func emptyZones(c *view.Config) {
 // not happen while records exist, even if their zones have just joined the view.
 func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		useDNSZone := func(c *view.Config) {
 			c.Views[0].Zones = nil
 			c.Found = func() (map[string][]zonesource.Zone, error) {
@@ -165,7 +165,7 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				all := withKind("httproute", ingressesIn("a", 3))
 				dns.setObjects(all)
 				dns.settle(t)
@@ -182,7 +182,7 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 // A Gateway controller accepts no Route for longer than names keep their addresses. The deletion limit blocks the deletion of all of them.
 func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		all := withKind("httproute", ingressesIn("a", 100))
 		dns.setObjects(all)
 		dns.settle(t)
@@ -215,7 +215,7 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 // objects. Their names are kept, although they are too few (12 of 42) for the deletion limit.
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		services := withKind("service", ingressesIn("a", 12))
 		ingresses := ingressesIn("b", 30)
 		dns.setObjects(slices.Concat(services, ingresses))
@@ -232,7 +232,7 @@ func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 // Records with set identifiers are kept like all others, even if another record exists at their names.
 func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		limits := memory.Everything()
 		limits.SetIDs = true
 		zone, err := memory.New(memory.Config{Zones: []string{"example.org"}, Limits: limits})
@@ -287,7 +287,7 @@ func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 // With --registry=noop, external-dns treats all records as its own. Records of types that it does not manage are not pending deletion.
 func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.removeRegistry(t)
 		for i := range 25 {
 			dns.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
@@ -304,7 +304,7 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 // Two external-dns instances with different owner IDs use one webhook. Each one's deletions are compared with its own records.
 func TestDeletionLimitForEachOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		// The webhook watches all objects, but each external-dns only reports its own, which are in dns.objects.
 		synchronizeBoth := func(a, b []object) {
 			dns.setObjects(slices.Concat(a, b))
@@ -351,7 +351,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()
 		s.views = append(s.views, policy.View{Name: "second", Zones: []string{"example.org"}})
-		dns, _ := withDefaultDelays(t, func(first *setup) { first.views = s.views })
+		dns := withDefaultDelays(t, func(first *setup) { first.views = s.views })
 		second := &interruptible{Backend: dns.zones["second"]}
 		dns.zones["second"] = second
 		dns.configure(t, s)
@@ -382,7 +382,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 // With --policy=upsert-only, the names of deleted objects remain in the zone, and external-dns never requests their deletion.
 func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, warnings := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.setObjects(ingressesIn("a", 60))
 		dns.settle(t)
 		dns.setObjects(ingressesIn("a", 5))
@@ -396,8 +396,8 @@ func TestNoWarningsWithUpsertOnly(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		if len(*warnings) > 0 {
-			t.Errorf("warned of %q", *warnings)
+		if problems := dns.rig.Problems(); len(problems) > 0 || strings.Contains(dns.rig.log.String(), "refused to delete") {
+			t.Errorf("the problems are %v, and the log is:\n%s", problems, dns.rig.log)
 		}
 	})
 }
@@ -424,7 +424,7 @@ func inViews(s *setup) {
 // finds the host for the other view.
 func TestDeletionIsDelayedInEachView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, inViews)
+		dns := withDefaultDelays(t, inViews)
 		public := ingressFor("public", "www.example.org")
 		inside := ingressFor("internal", "www.example.org")
 		inside.claim.Name = "inside"
@@ -452,7 +452,7 @@ func TestManualRecordsAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				dns.putManually("example.org", c.typ, c.value)
 				dns.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
 				dns.synchronizeFor(t, 2*time.Minute, time.Second)
@@ -487,7 +487,7 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 			s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
 		}
 
-		dns, _ := withDefaultDelays(t, hub)
+		dns := withDefaultDelays(t, hub)
 		www := ingressFor("", "www.example.org")
 		dns.setObjects([]object{www})
 		dns.settle(t)
@@ -525,7 +525,7 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, inViews)
+				dns := withDefaultDelays(t, inViews)
 				public := ingressFor("public", "www.example.org")
 				inside := ingressFor("internal", "www.example.org")
 				inside.claim.Name = "inside"
@@ -554,7 +554,7 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				all := ingressesIn("a", 100)
 				if name == "Routes" {
 					all = withKind("httproute", all)
@@ -653,7 +653,7 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 // Only external-dns can read its encrypted ownership records. Its source is removed.
 func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.config.TXTEncryptEnabled = true
 		dns.config.TXTEncryptAESKey = "01234567890123456789012345678901"
 		dns.setObjects(ingressesIn("a", 60))
@@ -669,7 +669,7 @@ func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 // Records of types that external-dns does not manage do not raise the deletion limit for the others.
 func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.removeRegistry(t)
 		for i := range 100 {
 			dns.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
@@ -687,7 +687,7 @@ func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 // A name results from --fqdn-template, and the load balancer of its Service has no address for a while.
 func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		shop := withKind("service", []object{ingressFor("", "shop.example.org")})[0]
 		shop.claim.Hosts = nil // only external-dns knows the name
 		dns.setObjects(append(ingressesIn("a", 5), shop))
@@ -707,7 +707,7 @@ func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		classes := []string{"nginx", "internal"}
-		dns, _ := withDefaultDelays(t, func(s *setup) {
+		dns := withDefaultDelays(t, func(s *setup) {
 			s.names.KnownClasses = true
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}}
 			setDelays := s.change
@@ -739,7 +739,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 				without := func(namespace string) []policy.Rule {
 					return []policy.Rule{{Match: policy.Match{Namespaces: []string{namespace}}, Action: policy.Drop}}
 				}
-				dns, _ := withDefaultDelays(t, func(s *setup) {
+				dns := withDefaultDelays(t, func(s *setup) {
 					s.views = []policy.View{
 						{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
 						{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
@@ -763,7 +763,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 // A CNAME cannot exist beside a TXT record. Another object requests a TXT record at the name of an Ingress.
 func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
 		www := ingressFor("", "www.example.org").withAddress("CNAME", "lb.example.net")
 		spf := object{claim: &claim.Claim{
@@ -812,7 +812,7 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 	for _, deleted := range []int{1, 60} {
 		for _, restartsBeforeCalls := range [][]int{{1, 3, 5, 7}, {2, 4, 6}} { // calls of Adjust and Apply, counted from 1
 			synctest.Test(t, func(t *testing.T) {
-				dns, _ := withDefaultDelays(t, nil)
+				dns := withDefaultDelays(t, nil)
 				all := ingressesIn("a", 100)
 				dns.setObjects(all)
 				dns.settle(t)

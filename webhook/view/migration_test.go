@@ -59,7 +59,7 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						names = 5
 					}
 					unlimited := func(c *view.Config) { c.MinDeletes = 2 * names }
-					dns, _ := withDefaultDelays(t, nil)
+					dns := withDefaultDelays(t, nil)
 					dns.readsOwnership = path != "/labels"
 					if isEncrypted {
 						dns.config.TXTEncryptEnabled = true
@@ -112,7 +112,7 @@ func TestAnUpdateToTheSameStateIsNotLogged(t *testing.T) {
 func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for owner, want := range map[string]string{`"me"`: "--txt-owner-id=me without quotes", "me,too": "without a comma", "me": ""} {
-			dns, _ := withDefaultDelays(t, nil)
+			dns := withDefaultDelays(t, nil)
 			dns.config.TXTOwnerID = owner
 			dns.setObjects(ingressesIn("a", 5))
 			dns.synchronize(t)
@@ -162,7 +162,7 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 		for _, readsOwnership := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, path /records: %t", name, readsOwnership), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					dns, _ := withDefaultDelays(t, nil)
+					dns := withDefaultDelays(t, nil)
 					dns.readsOwnership = readsOwnership
 					assumed := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: dns.config.TXTPrefix}
 					change(dns, &assumed)

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -142,13 +143,11 @@ func TestStatesOfNames(t *testing.T) {
 	}
 }
 
-// The users of an object get a notice if one of its settings is ignored, or if no zone contains its name.
-func TestNoticesAboutIgnoredSettings(t *testing.T) {
+// The users of an object get a report if one of its settings is ignored, or if no zone contains its name.
+func TestReportsAboutIgnoredSettings(t *testing.T) {
 	s := one()
-	var all []view.Notice
 	s.change = func(c *view.Config) {
 		c.IngressClasses = func() []string { return []string{"nginx"} }
-		c.Tell = func(_ context.Context, notices []view.Notice) { all = notices }
 	}
 	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	dns.setObjects([]object{
@@ -156,11 +155,14 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 	})
 	dns.synchronize(t)
 	dns.synchronize(t)
-	got := map[string]view.State{}
-	for _, n := range all {
-		got[n.Host] = n.State
+	got := map[string]report.Reason{}
+	for _, r := range dns.rig.reported() {
+		got[r.hosts] = r.Reason
 	}
-	if diff := cmp.Diff(map[string]view.State{"typo.example.org": view.Published, "else.example.net": view.Unasked}, got); diff != "" {
+	want := map[string]report.Reason{
+		"www.example.org": report.Published, "typo.example.org": report.Doubtful, "else.example.net": report.OutsideZones,
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 

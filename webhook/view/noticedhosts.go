@@ -13,9 +13,9 @@ type noticedHosts struct {
 	unlisted map[claim.Ref][]string // their objects do not have them, because a template of external-dns has added them
 }
 
-// noticedHostsOf returns the hosts of an Adjust. special and unpublished are those of adjusting and result. objects may be nil.
-func noticedHostsOf(notices []Notice, special []policy.Decision, unpublished map[string]bool, objects claim.Facts) *noticedHosts {
-	hosts := &noticedHosts{outside: map[string]bool{}, unlisted: map[claim.Ref][]string{}}
+// hostsToReport returns the noticedHosts of an Adjust. unusual are its names that are obstructed or kept.
+func (a *adjusting) hostsToReport(unusual []requestedName) *noticedHosts {
+	hosts, objects := &noticedHosts{outside: map[string]bool{}, unlisted: map[claim.Ref][]string{}}, a.known.Claims
 	if objects == nil {
 		return hosts
 	}
@@ -25,15 +25,20 @@ func noticedHostsOf(notices []Notice, special []policy.Decision, unpublished map
 			hosts.unlisted[object] = append(hosts.unlisted[object], host)
 		}
 	}
-	for i := range notices {
-		n := &notices[i]
-		if n.State == Unasked {
-			hosts.outside[n.Host] = true
-		}
-		add(n.Object, n.Host)
+	for _, o := range a.outside {
+		hosts.outside[o.Host] = true
+		unusual = append(unusual, requestedName{hostKey{name: o.Host}, o.Object})
 	}
-	for i := range special { // a dropped name only has a notice once
-		if d := &special[i]; unpublished[d.Host] {
+	for _, n := range unusual {
+		if object, ok := claim.ParseRef(n.object); ok {
+			add(object, n.name)
+		}
+	}
+	unpublished := a.results.current().unpublished
+	for i := range a.special {
+		d := &a.special[i]
+		hasWarning := d.Detail != nil && (d.Action == policy.Hold || d.Detail.InNoView != "" || len(d.Detail.Ignored) > 0)
+		if unpublished[d.Host] || hasWarning && !a.round.isUsualLag(d) {
 			for _, c := range d.Claims {
 				add(c.Ref, d.Host)
 			}

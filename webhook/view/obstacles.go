@@ -23,12 +23,19 @@ type obstacles struct {
 	resumed []hostKey // the names whose pause has ended since the last read; users may have changed their records
 }
 
+// requestedName is a name in a view, and the object for which it is requested or was published.
+type requestedName struct {
+	hostKey
+	object string // the resource label
+}
+
 // adjustObstacles is what an Adjust has found.
 type adjustObstacles struct {
-	snapshot  *zones.Snapshot
-	notices   []Notice
-	decisions []policy.Decision
-	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+	snapshot   *zones.Snapshot
+	outside    []policy.Outside
+	obstructed []requestedName
+	decisions  []policy.Decision
+	occupied   map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
 
 	besideOtherCluster map[zones.ViewZone]bool // see retained
 }
@@ -44,14 +51,13 @@ func (o *obstacles) set(found *adjustObstacles, views *zones.Views, registry own
 			cached.Add(found.snapshot.Zoning, at.View, heartbeat.Record().Key)
 		}
 	}
-	for i := range found.notices {
-		n := &found.notices[i]
-		switch v := views.ByName[n.View]; {
-		case n.State == Unasked && slices.ContainsFunc(views.All, func(v *zones.View) bool { return v.Names.Match(n.Host) }):
-			outside[n.Host] = true
-		case v != nil && (n.State == Refused || n.State == Foreign || n.Situation == Taken):
-			cached.AddExisting(found.snapshot, registry, v, n.Host)
+	for _, o := range found.outside {
+		if slices.ContainsFunc(views.All, func(v *zones.View) bool { return v.Names.Match(o.Host) }) {
+			outside[o.Host] = true
 		}
+	}
+	for _, name := range found.obstructed {
+		cached.AddExisting(found.snapshot, registry, views.ByName[name.view], name.name)
 	}
 	paused := map[hostKey]bool{}
 	for i := range found.decisions {

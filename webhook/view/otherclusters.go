@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -30,10 +29,10 @@ type otherClusters struct {
 	snapshot *zones.Snapshot
 	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
 
-	mu        sync.Mutex
-	notices   []Notice
-	contested map[hostKey]string        // a warning for each published name that another cluster has, too
-	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+	mu             sync.Mutex
+	contested      map[hostKey]string // a warning for each published name that another cluster has, too
+	contestedNames []requestedName
+	occupied       map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
 }
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
@@ -172,12 +171,7 @@ func (o *otherClusters) noteContested(record exclusive.Record, object string, ri
 	defer o.mu.Unlock()
 	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
 	o.contested[hostKey{record.View, record.Name}] = why
-	o.notices = appendNotice(o.notices, object, Notice{View: record.View, Host: record.Name, State: Foreign, Why: why})
-}
-
-// sortedNotices returns the notices in a fixed order, so that their Events have the same text in each synchronization.
-func (o *otherClusters) sortedNotices() []Notice {
-	return slices.SortedFunc(slices.Values(o.notices), func(a, b Notice) int { return strings.Compare(a.Host, b.Host) })
+	o.contestedNames = append(o.contestedNames, requestedName{hostKey{record.View, record.Name}, object})
 }
 
 // addTo adds the findings to the result of an Adjust, and logs the names that were not contested in the last one. o may be nil.

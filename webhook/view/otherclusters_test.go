@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -35,22 +36,22 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 	for name, tt := range map[string]struct {
 		firstKey, secondKey string // encrypt the ownership records of each cluster, if set
 		configuredID        string // the owner ID in the configuration of the second webhook
-		ownerInNotice       string
+		ownerInReport       string
 	}{
-		"plain": {configuredID: "spoke-2", ownerInNotice: "spoke-1"},
+		"plain": {configuredID: "spoke-2", ownerInReport: "spoke-1"},
 		"encrypted": {
 			firstKey:      encryptionKey,
 			secondKey:     encryptionKey,
 			configuredID:  "spoke-2",
-			ownerInNotice: "spoke-1",
+			ownerInReport: "spoke-1",
 		},
 		"two keys": {
 			firstKey:      encryptionKey,
 			secondKey:     otherKey,
 			configuredID:  "spoke-2",
-			ownerInNotice: "another encryption key",
+			ownerInReport: "another encryption key",
 		},
-		"owner ID not configured": {configuredID: "default", ownerInNotice: "spoke-1"},
+		"owner ID not configured": {configuredID: "default", ownerInReport: "spoke-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
@@ -61,7 +62,7 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 				second.request("dev public payroll 10.2.0.1", "dev public own 10.2.0.1")
 				second.expect("payroll", noAddress, "10.1.0.1")
 				second.expect("own", hubAddress, "10.2.0.1")
-				second.expectNotice(view.Refused, tt.ownerInNotice)
+				second.expectReport(report.Refused, tt.ownerInReport)
 
 				first.deleteIngresses()
 				runSpokes(time.Minute, second)
@@ -83,7 +84,7 @@ func TestAContestedNameStaysWithAWarning(t *testing.T) {
 		runSpokes(time.Minute, second)
 		first.request("hr internal payroll 10.1.0.2")
 		first.expect("payroll", hubAddress, "10.1.0.2")
-		first.expectNotice(view.Foreign, `"spoke-2" has payroll.example.org in view public`)
+		first.expectReport(report.Contested, `"spoke-2" has payroll.example.org in view public`)
 		second.expectNote(`"spoke-1" has payroll.example.org in view internal`)
 	})
 }
@@ -93,7 +94,7 @@ func TestANameWithTheSameHubAddressIsNotOwned(t *testing.T) {
 	withTwoSpokes(t, func(t *testing.T, first, second *spoke) {
 		first.request("shop public www 10.1.0.1")
 		second.request("dev public www 10.1.0.1")
-		second.expectNotice(view.LeftAlone, "spoke-1")
+		second.expectReport(report.LeftAlone, "spoke-1")
 		for _, n := range second.rig.Explain("www.example.org") {
 			check(t, "state in view "+n.View, string(n.State), string(view.LeftAlone))
 		}
@@ -123,7 +124,7 @@ func TestANewNameWaitsForTheViewThatMayShowItsOwner(t *testing.T) {
 		second.request("dev public payroll 10.2.0.1", "dev public old 10.2.0.1", "dev public new 10.2.0.1")
 		second.expect("payroll", noAddress, "10.1.0.1")
 		second.expect("old", hubAddress, "10.2.0.1")
-		second.expectNotice(view.Refused, "waits until zone example.org can be read")
+		second.expectReport(report.Refused, "waits until zone example.org can be read")
 
 		internal.repair()
 		runSpokes(time.Minute, second)
@@ -213,7 +214,7 @@ func TestARecordWithoutAnOwnerIsReportedWhateverItsValue(t *testing.T) {
 			}
 			s.request("shop public www 10.1.0.1")
 			s.expect("www", address, "10.1.0.1")
-			s.expectNotice(view.LeftAlone, "spokedns takeover")
+			s.expectReport(report.LeftAlone, "spokedns takeover")
 			names := s.rig.Explain("www.example.org")
 			check(t, "state in view public", string(names[0].State), string(view.LeftAlone))
 			check(t, "state in view internal", string(names[1].State), string(view.Published))

@@ -178,7 +178,7 @@ func (c *Config) manages() func(host, recordType string) bool {
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.
 func (o *ownershipMismatches) report(
 	ctx context.Context, log *slog.Logger, m *Metrics, differences []difference, snapshot *zones.Snapshot,
-) (notices []Notice) {
+) (names []requestedName) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	ignored, whyByHost := o.storeDifferences(differences)
@@ -193,8 +193,7 @@ func (o *ownershipMismatches) report(
 			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = originalLabels
 		}
 		host := d.hostHash(o.seed)
-		notice := Notice{View: d.view.Name, Host: d.existing.DNSName, State: LeftAlone, Why: why, Situation: Taken}
-		notices = appendNotice(notices, d.object, notice)
+		names = append(names, requestedName{hostKey{d.view.Name, d.existing.DNSName}, d.object})
 		whyByHost[host] = why
 
 		if wasLogged := o.reported[host] != ""; wasLogged {
@@ -213,7 +212,7 @@ func (o *ownershipMismatches) report(
 	o.reported = whyByHost
 	o.problems = mismatchProblems(namesByViewAndReason)
 	zones.Replace(m.namesNotOwned, namesByViewAndReason)
-	return notices
+	return names
 }
 
 // storeDifferences replaces o.differing. It returns the first difference of each name that had the same existing record in the last Adjust,

@@ -65,13 +65,13 @@ func (p *Provider) connectWriting() {
 	})
 	p.heartbeats = &clusters.Heartbeats{
 		Zones: p.zones, Writer: p.writer, Memory: p.heartbeatMemory,
-		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster, DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
+		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster, DryRun: c.DryRun, Log: c.Log,
 		IsRemoved: func() bool {
 			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.writer.Failing, p.zones) == nil
 		},
 	}
 	p.edits = &editMonitor{
-		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, warn: c.Warn, save: c.Save,
+		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, save: c.Save,
 	}
 	p.facts = &factSource{
 		config: c, views: views, edits: p.edits, confirmed: &p.confirmed, holders: &p.holders, restore: &p.restore, deletions: p.deletions,
@@ -79,7 +79,7 @@ func (p *Provider) connectWriting() {
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
 		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, whyCopyMayRun: p.heartbeats.WhyCopyMayRun,
-		log: c.Log, warn: c.Warn, metrics: c.Metrics,
+		log: c.Log, metrics: c.Metrics,
 	}
 	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}
 	p.gate = &gate{
@@ -104,7 +104,7 @@ func (p *Provider) connectRequests() {
 		adjustSettings: adjustSettings{
 			views: views, rules: c.Policy, registry: c.Registry, rails: c.rails(), index: c.Claims, changes: c.Changes,
 			partSize: partSizeFor(views), dryRun: c.DryRun, thorough: c.Thorough, otherSources: c.OtherSources, manages: c.manages(),
-			reportRefusals: c.Refused, notifyUsers: c.Tell, log: c.Log, metrics: c.Metrics,
+			log: c.Log, metrics: c.Metrics,
 		},
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,

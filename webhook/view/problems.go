@@ -49,8 +49,3 @@ func (p *Provider) synchronizationProblems() []problem.Problem {
 
 // Notes returns the messages of the problems that users should know about, except blocked deletions.
 func (p *Provider) Notes() []string { return problem.Notes(p.Problems()) }
-
-// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
-func (p *Provider) Warnings() []string {
-	return problem.Notes(problem.Where(p.Problems(), func(k problem.Kind) bool { return !k.IsFoundByDoctor() }))
-}

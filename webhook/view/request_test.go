@@ -1,7 +1,6 @@
 package view_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -35,17 +35,15 @@ func encoded[T any](t rapid.TB, all []T) string {
 	return strings.Join(texts, "\n")
 }
 
-// Adjust processes a request in parts. Their size does not affect the response, the records, the explanations or the notices.
+// Adjust processes a request in parts. Their size does not affect the response, the records, the explanations or the reports.
 func TestPartsChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { // the struct hides T.Deadline, which synctest forbids
 			s := drawSetup(rt)
-			var notices [2][]view.Notice
 			var both [2]*externalDNS
 			for i, size := range []int{math.MaxInt, rapid.IntRange(1, 4).Draw(rt, "size")} {
 				s.change = func(c *view.Config) {
 					c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-					c.Tell = func(_ context.Context, sent []view.Notice) { notices[i] = sent }
 				}
 				both[i] = newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 				both[i].rig.SetPartSize(size)
@@ -58,7 +56,13 @@ func TestPartsChangeNothing(t *testing.T) {
 					dns.setObjects(objects)
 					dns.synchronize(rt)
 					response := dns.rig.adjust(t, dns.sourceEndpoints()...)
-					results[i] = strings.Join([]string{encoded(rt, response), encoded(rt, notices[i]), lines(dns.rig.records(t))}, "\n")
+					results[i] = strings.Join([]string{encoded(rt, response), lines(dns.rig.records(t))}, "\n")
+					for _, r := range dns.rig.reported() {
+						if r.Reason == report.Failed {
+							r.message = "" // it follows the order of external-dns's changes, which is random
+						}
+						results[i] += fmt.Sprintf("\n%v", r)
+					}
 					for _, name := range dns.rig.Names(view.Query{}).Names {
 						results[i] += fmt.Sprintf("\n%s %s: %s, %s", name.View, name.Host, name.State, name.Decision)
 					}

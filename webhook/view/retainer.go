@@ -44,7 +44,6 @@ type retainer struct {
 	whyCopyMayRun func(ctx context.Context, snapshot *zones.Snapshot) string
 
 	log     *slog.Logger
-	warn    func(ctx context.Context, reason, message string) // see Config.Warn
 	metrics *Metrics
 }
 
@@ -90,8 +89,9 @@ func (a *adjusted) heldNames() (byEdit, undecided map[deletion.Key]bool) {
 type retained struct {
 	endpoints []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
 	reviewed  []deletion.Reviewed
-	notices   []Notice
-	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
+	announced []requestedName // the users of their objects should know that they are kept
+	ofOthers  []requestedName // those of them that may belong to another cluster or publisher
+	isPending bool            // a later synchronization may keep or delete other records, even if nothing changes
 
 	decidedUpTo        time.Time               // see deletion.Tracker.DecidedUpTo
 	besideOtherCluster map[zones.ViewZone]bool // the zones in which the heartbeat of another cluster keeps records
@@ -131,23 +131,17 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 		awaitsDeletion := record.MustGo() && !record.IsIgnored
 		out.isPending = out.isPending || len(record.Kept) > 0 || awaitsDeletion
 		if record.Announce {
-			notice := Notice{View: record.View, Host: record.Name, State: noticeStateOf(&record.Verdict), Why: record.Explanation()}
-			notice.Situation, notice.Until = situationOf(&record.Verdict)
-			out.notices = appendNotice(out.notices, record.Object.String(), notice)
+			name := requestedName{hostKey{record.View, record.Name}, record.Object.String()}
+			out.announced = append(out.announced, name)
+			if record.Cause == retention.OtherPublisher || record.Cause == retention.OtherCluster {
+				out.ofOthers = append(out.ofOthers, name)
+			}
 		}
-		if record.First { // the notice is repeated in every synchronization, the log line is not
+		if record.First {
 			r.logKept(ctx, &record.Verdict)
 		}
 	}
 	return out, nil
-}
-
-// noticeStateOf returns Leaving for a record that is still published against the rules, and Held for one that is kept on purpose.
-func noticeStateOf(v *deletion.Verdict) State {
-	if v.IsLeftOver() {
-		return Leaving
-	}
-	return Held
 }
 
 func (r *retainer) logKept(ctx context.Context, v *deletion.Verdict) {
@@ -234,8 +228,5 @@ func (r *retainer) reportBlocked(ctx context.Context, refusals []deletion.Refusa
 		}
 		r.log.ErrorContext(ctx, "refused to delete many records at once",
 			"view", refusal.View, "zone", refusal.Zone, "deletions", refusal.Records, "reason", refusal.Message)
-		if r.warn != nil {
-			r.warn(ctx, string(problem.DeletionsRefused), refusal.Message)
-		}
 	}
 }

@@ -24,7 +24,7 @@ func dropsHidden(s *setup) {
 // If external-dns does not delete a record that a rule excludes, the webhook names --policy=upsert-only as the probable cause.
 func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, dropsHidden)
+		dns := withDefaultDelays(t, dropsHidden)
 		dns.setObjects([]object{ingressFor("", "www.example.org")})
 		dns.settle(t)
 		dns.setObjects([]object{ingressFor("hidden", "www.example.org")})
@@ -56,7 +56,7 @@ func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 // external-dns does not manage CNAME records, so it only plans the deletion.
 func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		dns.setObjects([]object{ingressFor("", "www.example.org")})
 		dns.settle(t)
 		alias := ingressFor("", "www.example.org")
@@ -77,7 +77,7 @@ func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 // All 40 objects disappear together with the definition of their kind. It returns with only 25 of them, and no name may be deleted.
 func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		all := ingressesIn("a", 40)
 		dns.setObjects(all)
 		dns.settle(t)
@@ -96,7 +96,7 @@ func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 // A router of Traefik has the host of an Ingress, but never gets an address. So the deletion only waits for the usual delay.
 func TestARouterDoesNotKeepTheAddressOfADeletedIngress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns, _ := withDefaultDelays(t, nil)
+		dns := withDefaultDelays(t, nil)
 		www := ingressFor("", "www.example.org")
 		router := www.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "ingressroute", nil })
 		dns.setObjects([]object{www, router})
@@ -155,7 +155,7 @@ func TestALaterAddressShowsThatAnObjectIsFilteredOut(t *testing.T) {
 	blog := ingressFor("", "blog.example.org")
 	for want, initial := range map[string][]object{"does not report the object": {shop}, "has just got its address": {shop, blog}} {
 		synctest.Test(t, func(t *testing.T) {
-			dns, _ := withDefaultDelays(t, nil)
+			dns := withDefaultDelays(t, nil)
 			dns.setObjects(initial)
 			dns.settle(t)
 			// The webhook sees both objects without an address, and then with one: shop first, and blog a second later.

@@ -115,15 +115,6 @@ func (policies policiesByView) haveOtherUses(before policiesByView) bool {
 	return false
 }
 
-// explainFailovers adds to the notices about held names that another cluster may serve them.
-func (policies policiesByView) explainFailovers(notices []Notice) {
-	for i := range notices {
-		if n := &notices[i]; n.State == Held && policies[n.View][n.Host].Use != share.Served {
-			n.Why += ". The name is shared, so clients only get these records if no other cluster serves it"
-		}
-	}
-}
-
 // useOf returns what the verdict about an unrequested record says about the addresses of its name. A record that is kept for lack of
 // information, or for another publisher, may still be served.
 func useOf(v *deletion.Verdict) share.Use {

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -35,7 +36,6 @@ type spoke struct {
 	wrap      func(*view.View)
 	edit      func(*setup)
 	change    func(*view.Config)
-	notices   []view.Notice
 }
 
 // startSpokes starts a cluster for each owner ID. All write the same zones.
@@ -70,7 +70,6 @@ func (s *spoke) reload() {
 		change: func(c *view.Config) {
 			c.Heartbeat, c.Version = s.heartbeat, "1.2.3"
 			c.Cluster = func(context.Context) (string, error) { return s.cluster, nil }
-			c.Tell = func(_ context.Context, notices []view.Notice) { s.notices = notices }
 			if s.change != nil {
 				s.change(c)
 			}
@@ -155,10 +154,11 @@ func (s *spoke) expect(label, public, internal string) {
 	}
 }
 
-func (s *spoke) expectNotice(state view.State, text string) {
+func (s *spoke) expectReport(reason report.Reason, text string) {
 	s.t.Helper()
-	if !slices.ContainsFunc(s.notices, func(n view.Notice) bool { return n.State == state && strings.Contains(n.Why, text) }) {
-		s.t.Errorf("got the notices %+v, want one about a %s name with %q", s.notices, state, text)
+	all := s.rig.reported()
+	if !slices.ContainsFunc(all, func(r reported) bool { return r.Reason == reason && strings.Contains(r.message, text) }) {
+		s.t.Errorf("got the reports %+v, want one with the reason %s and %q", all, reason, text)
 	}
 }
 

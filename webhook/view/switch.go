@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 )
 
-// Switch implements extdns.Provider with a Provider that can be replaced while calls are running. The zero value has no Provider yet: all
+// Switch passes calls to a Provider that can be replaced while calls are running. The zero value has no Provider yet: all
 // calls fail, and external-dns retries them.
 type Switch struct {
 	mu      sync.Mutex
@@ -92,22 +92,12 @@ func (s *Switch) do(ask func(*Provider) error) error {
 	return err
 }
 
-// Filter implements extdns.Provider.
+// Filter calls Filter of the Provider that serves now.
 func (s *Switch) Filter() (*endpoint.DomainFilter, error) { return call(s, (*Provider).Filter) }
-
-// Records implements extdns.Provider.
-func (s *Switch) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	return call(s, func(p *Provider) ([]*endpoint.Endpoint, error) { return p.Records(ctx) })
-}
 
 // Labelled calls Labelled of the Provider that serves now.
 func (s *Switch) Labelled(ctx context.Context) (Labelled, error) {
 	return call(s, func(p *Provider) (Labelled, error) { return p.Labelled(ctx) })
-}
-
-// Adjust implements extdns.Provider.
-func (s *Switch) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	return call(s, func(p *Provider) ([]*endpoint.Endpoint, error) { return p.Adjust(ctx, in) })
 }
 
 // AdjustParts calls AdjustParts of the Provider that serves now.
@@ -115,12 +105,7 @@ func (s *Switch) AdjustParts(ctx context.Context, parts iter.Seq2[[]*endpoint.En
 	return s.do(func(p *Provider) error { return p.AdjustParts(ctx, parts, respond) })
 }
 
-// Apply implements extdns.Provider.
-func (s *Switch) Apply(ctx context.Context, changes *plan.Changes) error {
-	return s.do(func(p *Provider) error { return p.Apply(ctx, changes) })
-}
-
-// ApplyParts implements extdns.PartApplier.
+// ApplyParts calls ApplyParts of the Provider that serves now.
 func (s *Switch) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
 	return s.do(func(p *Provider) error { return p.ApplyParts(ctx, parts) })
 }

@@ -7,11 +7,8 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/view"
 )
-
-var _ extdns.Provider = (*view.Switch)(nil)
 
 func TestSwitchFailsUntilThereIsAProvider(t *testing.T) {
 	var s view.Switch

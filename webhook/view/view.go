@@ -1,5 +1,5 @@
 // Package view publishes the endpoints of external-dns in the zones of each view. It applies the rules, converts endpoints to RRsets and
-// back, checks what a view can store, and explains the state of each name. Package internal/retention decides whether a record stays.
+// back, checks what a view can store, and explains the state of each name. Package policy/retention decides whether a record stays.
 package view
 
 import (
@@ -77,10 +77,6 @@ type Config struct {
 	OtherSources bool
 	// NamespaceLabels returns the labels of a namespace; see policy.Facts.
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
-	// Refused, if set, is called in every Adjust with the claims that are not allowed to use their names.
-	Refused func(ctx context.Context, refused []policy.Refusal)
-	// Tell, if set, is called in every Adjust with the notices for the users of objects.
-	Tell func(ctx context.Context, notices []Notice)
 	// Site returns the site's public addresses for a target of kind wanIP. It is nil if they are unknown.
 	Site func(target string) policy.Site
 	// Addresses returns the addresses of a target that follows an object; see policy.Facts.
@@ -126,15 +122,13 @@ type Config struct {
 	Cluster func(ctx context.Context) (string, error)
 
 	// Save, if set, is called when the result of Edits must be stored at once.
-	Save func(ctx context.Context)
-	// Warn, if set, is called with important warnings, once for each. They are also logged.
-	Warn    func(ctx context.Context, reason, message string)
+	Save    func(ctx context.Context)
 	Log     *slog.Logger
 	Metrics *Metrics // see NewMetrics; a new Provider gets the metrics of its predecessor
 }
 
-// Provider publishes what external-dns requests in the views. It implements extdns.Provider. It only connects its parts, none of which
-// knows it; docs/design/webhook.md shows them.
+// Provider publishes what external-dns requests in the views. It only connects its parts, none of which knows it;
+// docs/design/webhook.md shows them.
 //
 // Its state has three lifetimes: lasting survives a reload, a result is replaced by each synchronization, and the rest begins again with
 // each configuration.

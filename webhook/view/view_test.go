@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -284,4 +286,22 @@ func (f *flaky) Apply(ctx context.Context, zone string, changes []backend.Change
 		return &backend.Error{Kind: backend.Temporary, Op: "flaky: update", Zone: zone, Err: f.apply}
 	}
 	return f.Backend.Apply(ctx, zone, changes)
+}
+
+// reported is what the users of an object are told about some of its hosts.
+type reported struct {
+	report.Subject
+	hosts, message string
+}
+
+// reported returns the reports of all objects, sorted.
+func (r *rig) reported() (all []reported) {
+	survey := r.Survey(time.Now())
+	for reports := range survey.Reports {
+		for i := range reports {
+			all = append(all, reported{reports[i].Subject, strings.Join(reports[i].Hosts, " "), survey.Message(&reports[i])})
+		}
+	}
+	slices.SortFunc(all, func(a, b reported) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	return all
 }

@@ -2,10 +2,8 @@ package view
 
 import (
 	"slices"
-	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -32,31 +30,4 @@ func (a *adjuster) hasLostAddress(c *claim.Claim, host string, snapshot *zones.S
 		return false
 	}
 	return slices.ContainsFunc(a.views.All, func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 })
-}
-
-// usualWaitForAddress is how long a new object can be without an address before it gets a notice.
-const usualWaitForAddress = time.Minute
-
-// noticesWithoutAddress returns a notice for each name that a view lacks because its object has no address. Nothing else would tell the
-// users of that object, because external-dns omits it.
-func (a *adjusting) noticesWithoutAddress(now time.Time) (notices []Notice) {
-	rules, last := a.rules.InParts(a.known), a.decisionLog.currentReasons()
-	for c := range claim.Pending(a.known.Claims) {
-		if now.Sub(c.Created) < usualWaitForAddress {
-			continue
-		}
-		for _, host := range c.Hosts {
-			if !c.Awaits(host) && !c.LacksAddress(host) {
-				continue
-			}
-			for _, v := range a.views.All {
-				_, isDecided := last.decision(last.hostHash(v.Name, host))
-				isMissing := !isDecided && a.known.Covers(v.Name, host) && len(a.snapshot.Published(v.Name, host)) == 0
-				if isMissing && rules.Excludes(v.Name, c, host) == policy.NotExcluded {
-					notices = append(notices, Notice{Object: c.Ref, View: v.Name, Host: host, State: Waiting, Why: a.rules.AdviceWithoutAddress(c)})
-				}
-			}
-		}
-	}
-	return notices
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -272,7 +273,7 @@ func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 	// first is the namespace whose object is published first. want is how long the record is kept.
 	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			dns, _ := withDefaultDelays(t, nil)
+			dns := withDefaultDelays(t, nil)
 			dns.setObjects([]object{ingress(first)})
 			dns.settle(t)
 			s := one()
@@ -287,24 +288,22 @@ func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 	}
 }
 
-// Only the view that would publish the name reports it, and only when the address is late.
-func TestAnObjectThatGetsNoAddressGetsANotice(t *testing.T) {
+// Only the view that would publish the name reports it, with patience for an address that is not late yet.
+func TestAnObjectThatGetsNoAddressGetsAReport(t *testing.T) {
 	withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
 		o := ingressFor("internal", "www.example.org").withoutAddress()
 		o.claim.Created = time.Now()
 		s.setObjects([]object{o})
-		waiting := func() (views string) {
-			for _, n := range s.notices {
-				if n.State == view.Waiting {
-					views += n.View
-				}
+		runSpokes(time.Minute, s)
+		var waiting []report.Subject
+		for _, r := range s.rig.reported() {
+			if r.Reason == report.WithoutAddress {
+				waiting = append(waiting, r.Subject)
 			}
-			return views
 		}
-		runSpokes(time.Minute, s)
-		check(t, "in the first minute", waiting(), "")
-		runSpokes(time.Minute, s)
-		check(t, "afterwards", waiting(), "internal")
-		s.expectNotice(view.Waiting, "evenWithoutAddress")
+		if len(waiting) != 1 || waiting[0].View != "internal" || waiting[0].Patience != report.Long {
+			t.Errorf("got %+v, want one patient report in view internal", waiting)
+		}
+		s.expectReport(report.WithoutAddress, "evenWithoutAddress")
 	})
 }

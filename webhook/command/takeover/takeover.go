@@ -21,6 +21,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 )
 
@@ -196,7 +197,7 @@ func (t *takeover) lacksObjects(p *proposal) bool {
 // tryInCopies writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
 func (t *takeover) tryInCopies(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
 	unownedBefore := len(t.Unowned())
-	applyErr := t.Current().Apply(ctx, changes)
+	applyErr := t.Current().ApplyParts(ctx, extdns.OnePart(changes))
 	if err := t.Synchronize(ctx); err != nil {
 		return err
 	}
@@ -262,5 +263,5 @@ func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *pl
 			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, obstacleNow)
 		}
 	}
-	return t.Current().Apply(ctx, changes)
+	return t.Current().ApplyParts(ctx, extdns.OnePart(changes))
 }

@@ -22,7 +22,6 @@ import (
 	"sigs.k8s.io/external-dns/source/annotations"
 
 	"github.com/spokedns/spokedns/internal/ownership"
-	"github.com/spokedns/spokedns/webhook/extdns"
 )
 
 // ExternalDNS is an external-dns that reads the objects of a cluster.
@@ -32,7 +31,7 @@ type ExternalDNS struct {
 	release  string
 	source   source.Source
 	warnings *warnings
-	webhook  extdns.Provider
+	webhook  Webhook
 
 	created map[endpoint.EndpointKey]bool // the aliases of all synchronizations; see asFormerAlias
 
@@ -43,7 +42,7 @@ type ExternalDNS struct {
 
 // New starts to read the objects that the flags select, until ctx is canceled. The flags have the meaning that they have in this release of
 // external-dns; "" is the latest release.
-func New(ctx context.Context, args []string, release string, cluster *rest.Config, webhook extdns.Provider) (*ExternalDNS, error) {
+func New(ctx context.Context, args []string, release string, cluster *rest.Config, webhook Webhook) (*ExternalDNS, error) {
 	selection, err := selectionOf(args, release)
 	if err != nil {
 		return nil, err

@@ -2,21 +2,29 @@ package externaldns
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
-	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
+
+// Webhook has the calls of the webhook protocol, like view.Whole.
+type Webhook interface {
+	Filter() (*endpoint.DomainFilter, error)
+	Records(ctx context.Context) ([]*endpoint.Endpoint, error)
+	Adjust(ctx context.Context, found []*endpoint.Endpoint) ([]*endpoint.Endpoint, error)
+	Apply(ctx context.Context, changes *plan.Changes) error
+}
 
 // webhookProvider is a webhook as the provider of external-dns. Everything is converted to JSON and back, as between two processes, so that
 // neither side can modify data of the other.
 type webhookProvider struct {
 	ctx     context.Context //nolint:containedctx // external-dns's AdjustEndpoints has none
-	webhook extdns.Provider
+	webhook Webhook
 	listed  []*endpoint.Endpoint // the last result of Records
 }
 
@@ -67,12 +75,11 @@ func (p *webhookProvider) GetDomainFilter() endpoint.DomainFilterInterface {
 
 // throughJSON returns what the other side decodes from a message with these endpoints.
 func throughJSON(endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	const endpointSize = 160 // approximately, in bytes
 	decoded := make([][]*endpoint.Endpoint, parallel.Chunks(len(endpoints)))
 	errs := make([]error, len(decoded))
 	err := parallel.InChunks(len(endpoints), func(chunk, from, to int) {
-		message := extdns.AppendEndpoints(make([]byte, 0, endpointSize*(to-from)), endpoints[from:to])
-		decoded[chunk], errs[chunk] = extdns.DecodeEndpoints(message)
+		message, _ := json.Marshal(endpoints[from:to]) // the type has nothing that cannot be encoded
+		errs[chunk] = json.Unmarshal(message, &decoded[chunk])
 	})
 	return slices.Concat(decoded...), errors.Join(append(errs, err)...)
 }

@@ -56,7 +56,7 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 		p.records = append(p.records[:0], records...) // a copy, because the next call reuses the buffer
 		p.isIdle = false
 		isOfOtherSpoke := func(e *endpoint.Endpoint) bool { return !strings.Contains(e.DNSName, p.infix) }
-		p.own = slices.DeleteFunc(must(extdns.DecodeEndpoints(p.records)), isOfOtherSpoke)
+		p.own = slices.DeleteFunc(must(decodeEndpoints(p.records)), isOfOtherSpoke)
 	}
 
 	objectsChanged := p.objectsChanged.Swap(false)
@@ -79,16 +79,21 @@ func (p *protocol) Filter() (*endpoint.DomainFilter, error) {
 func (p *protocol) Records(context.Context) ([]*endpoint.Endpoint, error) { return p.own, nil }
 
 func (p *protocol) Adjust(ctx context.Context, desired []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	p.desired = extdns.AppendEndpoints(nil, desired)
+	p.desired = extdns.Encode(slices.Values(desired), 0)
 	adjusted, err := p.call(ctx, http.MethodPost, "/adjustendpoints", p.desired)
 	if err != nil {
 		return nil, err
 	}
 	p.adjusted = bytes.Clone(adjusted)
-	return extdns.DecodeEndpoints(p.adjusted)
+	return decodeEndpoints(p.adjusted)
 }
 
 func (p *protocol) Apply(ctx context.Context, changes *plan.Changes) error {
 	_, err := p.call(ctx, http.MethodPost, "/records", must(json.Marshal(changes)))
 	return err
+}
+
+func decodeEndpoints(body []byte) (all []*endpoint.Endpoint, err error) {
+	err = json.Unmarshal(body, &all)
+	return all, err
 }

@@ -3,7 +3,7 @@ package clusters_test
 import (
 	"context"
 	"errors"
-	"slices"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -26,7 +26,7 @@ type cluster struct {
 	refusal  error  // the result of all writes, if it is not nil
 	domain   string // if it is set, writes outside of it are denied
 	writes   int
-	warnings []string // their reasons
+	warnings strings.Builder // the log
 }
 
 func newZone(t *testing.T) *memory.Backend {
@@ -81,10 +81,10 @@ func (c *cluster) UnwantedIn(context.Context, *zones.Content, *zones.Snapshot, b
 
 func (c *cluster) heartbeats(id string) *clusters.Heartbeats {
 	return &clusters.Heartbeats{
-		Zones: c.zones, Writer: c, Memory: clusters.NewHeartbeatMemory(), Enabled: true, Owner: "me", Version: "1", Log: c.zones.Log,
+		Zones: c.zones, Writer: c, Memory: clusters.NewHeartbeatMemory(), Enabled: true, Owner: "me", Version: "1",
+		Log:       slog.New(slog.NewTextHandler(&c.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
 		Cluster:   func(context.Context) (string, error) { return id, nil },
 		IsRemoved: func() bool { return false },
-		Warn:      func(_ context.Context, reason, _ string) { c.warnings = append(c.warnings, reason) },
 	}
 }
 
@@ -139,9 +139,9 @@ func TestAHeartbeatNeedsNoPermissionBeyondTheNames(t *testing.T) {
 					}
 					time.Sleep(time.Minute)
 				}
-				if got != c.want || spoke.writes != c.writes || len(spoke.warnings) > 0 {
+				if got != c.want || spoke.writes != c.writes || spoke.warnings.Len() > 0 {
 					t.Errorf("the heartbeat is in %q after %d writes and the warnings %q, want %q after %d",
-						got, spoke.writes, spoke.warnings, c.want, c.writes)
+						got, spoke.writes, spoke.warnings.String(), c.want, c.writes)
 				}
 			})
 		})
@@ -157,8 +157,11 @@ func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
 	h := second.heartbeats("two")
 	second.run(t, h.Update)
 	why := h.WhyOwnerIDIsInUse(t.Context(), second.run(t, h.Update), "")
-	if !strings.Contains(why, "the same owner ID") || second.writes != 1 || !slices.Equal(second.warnings, []string{"OwnerIDInUse"}) {
-		t.Errorf("got %q, %d writes, and the warnings %q", why, second.writes, second.warnings)
+	if !strings.Contains(why, "the same owner ID") || second.writes != 1 || strings.Count(second.warnings.String(), "level=WARN") != 1 {
+		t.Errorf("got %q, %d writes, and the warnings %q", why, second.writes, second.warnings.String())
+	}
+	if all := h.Memory.Problems(); len(all) != 1 || all[0].Kind != problem.OwnerIDInUse {
+		t.Errorf("got the problems %v", all)
 	}
 	ofFirst := first.heartbeats("one")
 	snapshot := first.run(t, func(ctx context.Context) error { _, err := ofFirst.Zones.ListBeforeWrite(ctx); return err })

@@ -34,7 +34,6 @@ type Heartbeats struct {
 
 	DryRun bool
 	Log    *slog.Logger
-	Warn   func(ctx context.Context, reason, message string) // may be nil
 }
 
 // Exist reports whether the last listing of a zone has a heartbeat of this cluster. While its identity is unknown, every heartbeat with its
@@ -269,7 +268,4 @@ func (h *Heartbeats) note(ctx context.Context, at zones.ViewZone, kind problem.K
 		return
 	}
 	h.Log.WarnContext(ctx, why, "view", at.View.Name, "zone", at.Zone)
-	if h.Warn != nil {
-		h.Warn(ctx, string(kind), message)
-	}
 }

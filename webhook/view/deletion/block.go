@@ -113,7 +113,6 @@ func (r *review) updateBlocks(candidates []*Candidate) {
 		}
 		b.add(d.blocking)
 		if b.grounds != nil {
-			b.grounds[hashOf(d.keyWithExclusion())] = anyGround
 			b.grounds[hashOf(d.Key)] = d.finding.Ground
 		}
 	}

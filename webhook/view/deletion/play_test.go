@@ -75,10 +75,10 @@ func playIn(t *testing.T, in Input, history string) *site {
 	s.in.Now = second(0)
 	for step := range strings.SplitSeq(history, ", ") {
 		switch verb, argument, _ := strings.Cut(step, " "); verb {
-		case "restart", "rollback":
+		case "restart", "upgrade":
 			blocked, revertible := s.Blocked(), s.Revertible()
-			if verb == "rollback" { // and an upgrade
-				blocked[0].Grounds = ""
+			if verb == "upgrade" {
+				blocked[0] = withoutGrounds(blocked[0])
 			}
 			s.Tracker = NewTracker()
 			s.Restore(blocked, s.in.Now)

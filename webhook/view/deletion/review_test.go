@@ -167,8 +167,9 @@ func TestMayNeedConfirmation(t *testing.T) {
 		"0 c":                              true,
 		"0 gggggg, restart":                true,
 		"0 gggggg, restart, 1":             false,
-		"0 xxxxxx, restart, 1, 60":         true,
-		"0 xxxxxx, restart, 1, 61":         false,
+		"0 xxxxxx, restart, 1":             false,
+		"0 xxxxxx, upgrade, 1, 60":         true,
+		"0 xxxxxx, upgrade, 1, 61":         false,
 		"0 gggggg, restart, rename, 1, 60": true,
 		"0 gggggg, restart, rename, 1, 61": false,
 	} {

@@ -10,17 +10,20 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
-// Blocked is a block in the form that is stored for the next start. Earlier releases only read and write the fields up to Records.
+// Blocked is a block in the form that is stored for the next start: the deletions in a zone, for the objects of one namespace.
 type Blocked struct {
-	View, Zone, Owner, Namespace string
-	Share                        float64   // the rails.maxDeleteShare that blocked the deletions
-	Since                        time.Time // when the first of them was blocked
-	Records                      Hashes
-	Grounds                      string // a retention.Ground for each of Records
-	LimitedAt                    time.Time
+	View      string    `json:"view"`
+	Zone      string    `json:"zone"`
+	Owner     string    `json:"owner,omitempty"`
+	Namespace string    `json:"namespace,omitempty"`
+	Share     float64   `json:"share"`              // the rails.maxDeleteShare that blocked the deletions
+	Since     time.Time `json:"since"`              // when the first of them was blocked
+	Records   Hashes    `json:"records,omitempty"`  // empty stands for all of the namespace
+	Grounds   string    `json:"grounds,omitempty"`  // a retention.Ground for each of Records
+	LimitedAt time.Time `json:"limitedAt,omitzero"` // when the limit last blocked a record whose object is missing
 }
 
-// anyGround stands for the ground of a record that an earlier release has blocked. That is any ground but another exclusion.
+// anyGround stands for the ground of a record whose block was stored without Grounds. That is any ground but another exclusion.
 const anyGround retention.Ground = '?'
 
 // maxBlockedShare is the highest valid Share, because 1 and more block nothing. Stored data may contain other values.
@@ -75,7 +78,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	}
 }
 
-// keyWithExclusion returns the second key that Blocked.Records has for a record that must go. Earlier releases recognize the ground by it,
+// keyWithExclusion returns the second key that a block without Grounds has for a record that must go. It shows the ground,
 // so its texts must never change. Users do not see them.
 func (d *Candidate) keyWithExclusion() Key {
 	k := d.Key

@@ -1,18 +1,28 @@
 package deletion
 
 import (
-	"bytes"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
+// withoutGrounds returns a block of the first six hosts as version 1 of the state has it: dropped records have a second key.
+func withoutGrounds(b Blocked) Blocked {
+	for i := range strings.Count(b.Grounds, string(retention.Dropped)) {
+		b.Records = b.Records.with([]Key{{Name: host(i), Type: "it is not to be published in this view any more"}})
+	}
+	b.Grounds = ""
+	return b
+}
+
 func TestABlockOfAnEarlierReleaseHasEveryGroundButAnotherExclusion(t *testing.T) {
 	for history, want := range map[string]string{
-		"0 gggggg, rollback, 1 gfixph":          "BBBDKK",
-		"0 xxxxxx, rollback, 1 gxy":             "BBD",
-		"0 gggggg, rollback, 1 h, 100 h, 200 f": "B",
-		"0 gggggg, rollback, 1 f, 2 g":          "W",
+		"0 gggggg, upgrade, 1 gfixph":          "BBBDKK",
+		"0 xxxxxx, upgrade, 1 gxy":             "BBD",
+		"0 gggggg, upgrade, 1 h, 100 h, 200 f": "B",
+		"0 gggggg, upgrade, 1 f, 2 g":          "W",
 	} {
 		if got := play(t, history).actions(); got != want {
 			t.Errorf("%s: got %s, want %s", history, got, want)
@@ -21,7 +31,7 @@ func TestABlockOfAnEarlierReleaseHasEveryGroundButAnotherExclusion(t *testing.T)
 }
 
 // Version 1 of the state has the hashes of these messages.
-func TestEarlierReleasesRecognizeEachExclusion(t *testing.T) {
+func TestEachExclusionOfAnEarlierReleaseIsRecognized(t *testing.T) {
 	for ground, message := range map[retention.Ground]string{
 		retention.Gone:       "",
 		retention.Dropped:    "it is not to be published in this view any more",
@@ -34,11 +44,11 @@ func TestEarlierReleasesRecognizeEachExclusion(t *testing.T) {
 		d := &Candidate{Key: Key{View: "outer", Name: host(0)}}
 		d.Record = retention.Record{Addresses: "public", Forbidden: []string{"10.0.0.1", "fd00::1"}}
 		d.finding.Ground, d.blockedShare = ground, 0.5
-		r := &review{Tracker: NewTracker()}
-		r.updateBlocks([]*Candidate{d})
-		want := Hashes{}.with([]Key{d.Key, {Name: host(0), Type: message}})
-		if got := r.Blocked(); len(got) != 1 || !bytes.Equal(got[0].Records, want) {
-			t.Errorf("%c: got %+v, want the records %v", ground, got, want)
+		tracker := NewTracker()
+		stored := Blocked{View: "outer", Share: 0.5, Records: Hashes{}.with([]Key{d.Key, {Name: host(0), Type: message}})}
+		tracker.Restore([]Blocked{stored}, time.Now())
+		if !tracker.blocks[d.blockKey("outer")].has(d) {
+			t.Errorf("%c: the block does not continue", ground)
 		}
 	}
 }

@@ -22,7 +22,7 @@ type Reviewed struct {
 	Verdict
 	Kept  []*backend.RRset // what must be added to the response to an Adjust, so that external-dns does not delete it
 	Label string           // the object for which the record was published
-	// Announce is true if users should get a notice about this record. First is true the first time that Announce is.
+	// Announce is true if users should get a report about this record. First is true the first time that Announce is.
 	Announce, First bool
 }
 
@@ -51,7 +51,7 @@ func (t *Tracker) ReviewUnrequested(in Input, candidates []*Candidate) (all []Re
 	return all, refusals
 }
 
-// respond decides whether a candidate is in the response to external-dns, and whether users get a notice. It stores both in the candidate.
+// respond decides whether a candidate is in the response to external-dns, and whether users get a report. It stores both in the candidate.
 func (r *review) respond(c *Candidate) Reviewed {
 	out := Reviewed{Verdict: r.verdict(c), Label: c.object}
 	isKept := r.offerOrKeep(c, out.Verdict)

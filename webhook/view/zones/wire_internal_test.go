@@ -1,7 +1,9 @@
 package zones
 
 import (
+	"encoding/json"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -55,7 +57,8 @@ func TestWireKeepsRRsets(t *testing.T) {
 
 		var e endpoint.Endpoint
 		Fill(&e, &want, want.SetID)
-		received, err := extdns.DecodeEndpoints(extdns.AppendEndpoints(nil, []*endpoint.Endpoint{&e}))
+		var received []*endpoint.Endpoint
+		err = json.Unmarshal(extdns.Encode(slices.Values([]*endpoint.Endpoint{&e}), 0), &received)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
 
 	"github.com/spokedns/spokedns/internal/ownership"
@@ -77,7 +78,7 @@ func changesToAdopt(ctx context.Context, s *dryrun.Session, zones *Zones, candid
 
 // ZonesOf indexes the current records of all views.
 func ZonesOf(ctx context.Context, s *dryrun.Session) (*Zones, error) {
-	records, err := s.Current().Records(ctx)
+	records, err := view.Whole{InParts: s.Current()}.Records(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +121,7 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 		}
 	}
 
-	if err := s.Current().Apply(ctx, changes); err != nil {
+	if err := s.Current().ApplyParts(ctx, extdns.OnePart(changes)); err != nil {
 		return nil, fmt.Errorf("--from-owner=%s: the takeover would fail. In a copy of the zones: %w", from, err)
 	}
 	return warnings, nil
