@@ -7,7 +7,6 @@ package claim
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -17,20 +16,9 @@ import (
 
 // Ref identifies an object, like the "resource" label of external-dns.
 type Ref struct {
-	Kind      string // lower case: "ingress", "service", "httproute", "crd" (a DNSEndpoint), "gateway", "virtualservice", "ingressroute", …
-	Namespace string
-	Name      string
-}
-
-// MarshalJSON implements json.Marshaler. It writes each key in lower case, and also capitalized for compatibility with the first release.
-func (r Ref) MarshalJSON() ([]byte, error) {
-	type ref Ref // has no MarshalJSON, and provides the capitalized keys
-	return json.Marshal(struct {
-		LowerKind      string `json:"kind"`
-		LowerNamespace string `json:"namespace"`
-		LowerName      string `json:"name"`
-		ref
-	}{r.Kind, r.Namespace, r.Name, ref(r)})
+	Kind      string `json:"kind"` // lower case: "ingress", "service", "httproute", "crd" (a DNSEndpoint), "gateway", "ingressroute", …
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
 }
 
 // Kinds returns the kinds that package watch can read, as in Ref.

@@ -7,11 +7,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// Each key is written twice: in lower case, and capitalized as in the first release. The JSON of that release can still be read.
+// Stored Events may have capitalized keys.
 func TestRefInJSON(t *testing.T) {
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	text, err := json.Marshal(ref)
-	const want = `{"kind":"ingress","namespace":"shop","name":"front","Kind":"ingress","Namespace":"shop","Name":"front"}`
+	const want = `{"kind":"ingress","namespace":"shop","name":"front"}`
 	if err != nil || string(text) != want {
 		t.Errorf("%s, %v", text, err)
 	}

@@ -26,7 +26,7 @@ func (p Parts) Edits(earlier ruleedit.Memory) ([]ruleedit.Dangling, ruleedit.Mem
 	return append(ofConditions, ofTargets...), next
 }
 
-// HostsAffectedBy returns the host names whose records an edit may change. It exists for package view.
+// HostsAffectedBy returns the host names whose records an edit may change.
 func (p Parts) HostsAffectedBy(edit ruleedit.Dangling) (hosts []string) {
 	objects := &inventory{p.run.policy, p.run.facts.Claims}
 	isAffected := objects.isAffectedBy(edit)
@@ -38,12 +38,12 @@ func (p Parts) HostsAffectedBy(edit ruleedit.Dangling) (hosts []string) {
 	return sortedSet(hosts)
 }
 
-// AcceptFilters returns a memory with which Edits does not report the current externalDNSFilters. It exists for package view.
+// AcceptFilters returns a memory with which Edits does not report the current externalDNSFilters.
 func (p *Policy) AcceptFilters(earlier ruleedit.Memory) ruleedit.Memory {
 	return earlier.AcceptingFilters(p.selections)
 }
 
-// Misspelled returns the values in rules, filters and grants that are probably typing errors. It exists for doctor.
+// Misspelled returns the values in rules, filters and grants that are probably typing errors.
 func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
 	selections := c.selections()
 	for i, g := range c.Names.Allow {

@@ -15,7 +15,7 @@ type Holders map[string]string
 // maxHoldersSize limits the text of Holders, which must fit into a Lease beside the other state.
 const maxHoldersSize = 32 << 10
 
-// Holders returns Facts.Holders for the next synchronization. refused are all refusals of this one. It exists for package view.
+// Holders returns Facts.Holders for the next synchronization. refused are all refusals of this one.
 func (p Parts) Holders(refused []Refusal) Holders {
 	if !p.run.policy.exclusive || !slices.ContainsFunc(p.run.policy.viewNames, p.run.isLocal) {
 		return nil

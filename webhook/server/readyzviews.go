@@ -15,7 +15,7 @@ const viewsHeader = "Spokedns-Views"
 type viewState string
 
 const (
-	viewUnknown viewState = "" // the replica does not respond, does not have the view, or is of an earlier release
+	viewUnknown viewState = "" // the replica does not respond, or does not have the view
 	viewWorks   viewState = "works"
 	viewFails   viewState = "fails"
 )

@@ -48,7 +48,7 @@ type BackendHealth struct {
 // Health returns the current state.
 func (p *Provider) Health() Health { return p.HealthWith(p.Problems()) }
 
-// HealthWith is Health with other problems than those of Problems. It exists for the webhook of this module, which knows more.
+// HealthWith is Health with other problems than those of Problems. The server knows more of them.
 func (p *Provider) HealthWith(problems []problem.Problem) Health {
 	h := Health{
 		Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Problems: problems, Notes: problem.Notes(problems),

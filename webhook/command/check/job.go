@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 )
 
-// The chart configures its Jobs with environment variables, because older images do not know newer flags.
+// The chart configures its Jobs with environment variables, so that --help only has the flags for users.
 
 // job is the mode of a Job of the chart.
 type job string

@@ -30,7 +30,7 @@ func Of(listed []view.Name, seenAt time.Time) (names []Name) {
 }
 
 func appendGrounds(names []Name, n Name, grounds []string) []Name {
-	if len(grounds) == 0 { // the leader or the command is of an earlier release
+	if len(grounds) == 0 { // version 1 of the confirmations has none, and covers every ground
 		grounds = []string{""}
 	}
 	n.SeenAt = n.SeenAt.UTC() // so that equal names are equal keys
@@ -40,7 +40,7 @@ func appendGrounds(names []Name, n Name, grounds []string) []Name {
 	return names
 }
 
-// Confirmation is the consent of a user to the suspicious changes of some names. Earlier releases ignore and remove Grounds and SeenAt.
+// Confirmation is the consent of a user to the suspicious changes of some names.
 type Confirmation struct {
 	By    string              `json:"by,omitempty"` // the user, as the command has found out; only the audit log proves it
 	At    time.Time           `json:"at"`

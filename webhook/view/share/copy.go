@@ -9,7 +9,6 @@ import (
 
 // A cluster that finds another one's heartbeat with its owner ID is a copy, or has replaced that cluster. It writes a heartbeat of its own
 // beside it, whose name also depends on its identity. Otherwise the first cluster would delete the copy's names after each restart.
-// Earlier releases ignore that record.
 
 // RunningCopy returns a copy of an owner ID in another cluster that has a current heartbeat.
 func (z *Zone) RunningCopy(owner, ownCluster string, now time.Time) (_ Installation, found bool) {

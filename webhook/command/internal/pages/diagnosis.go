@@ -34,12 +34,6 @@ func Diagnosis(ctx context.Context, address string) (found diagnosis.Report, err
 		return found, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusNotFound {
-		return diagnosis.Report{Checks: []diagnosis.Result{{
-			Status: diagnosis.Warning, Check: "leader",
-			Message: "the running webhook is an older release, or has its pages at another port", Fix: "finish the upgrade",
-		}}}, nil
-	}
 	err = json.NewDecoder(io.LimitReader(response.Body, maxReportSize)).Decode(&found)
 	if err != nil || len(found.Checks) == 0 {
 		return found, fmt.Errorf("the response (%s) is not from a webhook", response.Status)
