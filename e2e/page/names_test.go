@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 	webhook "github.com/spokedns/spokedns/webhook/page"
 	names "github.com/spokedns/spokedns/webhook/page/pagetest"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -82,12 +83,12 @@ func siteWithViews(count int) *names.Source {
 	site.Known, site.Is.Backends = nil, nil
 	for i, name := range []string{"public", "internal", "partners", "vpn", "office"}[:count] {
 		site.Is.Backends = append(site.Is.Backends, view.BackendHealth{View: name, Kind: "rfc2136", Zones: 1})
-		for _, n := range sample.Names(view.Query{View: sample.Is.Backends[i%2].View}).Names {
+		for _, n := range sample.Names(status.Query{View: sample.Is.Backends[i%2].View}).Names {
 			n.View = name
 			site.Known = append(site.Known, n)
 		}
 	}
-	slices.SortStableFunc(site.Known, func(a, b view.Name) int { return strings.Compare(a.Host, b.Host) })
+	slices.SortStableFunc(site.Known, func(a, b status.Name) int { return strings.Compare(a.Host, b.Host) })
 	return site
 }
 
@@ -155,8 +156,8 @@ func TestLongNamesStayOnTheScreen(t *testing.T) {
 		n.RuleText = long
 		n.Owner = long
 		n.Object = long
-		n.Records = []view.Record{{Type: "TXT", Values: []string{long}}}
-		n.Answers = []view.Answer{{Server: long, Problem: long}}
+		n.Records = []status.Record{{Type: "TXT", Values: []string{long}}}
+		n.Answers = []status.Answer{{Server: long, Problem: long}}
 		for k := range n.Claims {
 			n.Claims[k].Name = long
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // ContinueAfter simulates the base, which is the state before the planned change, in empty zones. The next dry run, which must be
@@ -92,14 +92,14 @@ func (s *Session) hiddenEffects() (warnings []string) {
 		return nil
 	}
 
-	hasNoRecords := func(n view.Name) bool { return len(n.Records) == 0 }
-	isSharedByClusters := func(n view.Name) bool { return len(n.Parts) > 0 }
+	hasNoRecords := func(n status.Name) bool { return len(n.Records) == 0 }
+	isSharedByClusters := func(n status.Name) bool { return len(n.Parts) > 0 }
 	var abandoned, shared []string
 	baseOwner := base.ExternalDNS.OwnerID()
 	for host := range s.rules.RequestedHosts(s.Watcher().Snapshot()) {
 		// Explain returns one entry for each view with a zone for the host.
-		publishedInBase := slices.DeleteFunc(base.Current().Provider().Explain(host), hasNoRecords)
-		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(publishedInBase)
+		publishedInBase := slices.DeleteFunc(base.Judge().Explain(host), hasNoRecords)
+		hasFewerViews := len(s.Judge().Explain(host)) < len(publishedInBase)
 		if hasFewerViews {
 			abandoned = append(abandoned, host)
 		}

@@ -3,12 +3,12 @@ package dryrun
 import (
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // removeAssumedWarnings removes the warning that an annotation leaves a name in no view, if that may only be the result of an assumed
 // address. The plan has its own warnings about such assumptions.
-func (s *Session) removeAssumedWarnings(names map[string][]view.Name) {
+func (s *Session) removeAssumedWarnings(names map[string][]status.Name) {
 	if s.settings.Manifests == nil {
 		return
 	}
@@ -28,14 +28,14 @@ func (s *Session) removeAssumedWarnings(names map[string][]view.Name) {
 }
 
 // hostsDroppedByAssumedAddress returns the hosts that a rule drops in a view which selects by address, if any address is assumed.
-func (s *Session) hostsDroppedByAssumedAddress(names map[string][]view.Name) map[string]bool {
+func (s *Session) hostsDroppedByAssumedAddress(names map[string][]status.Name) map[string]bool {
 	hosts := map[string]bool{}
 	for _, v := range s.Configuration().Views {
 		if !selectsByAddress(v) || len(s.settings.Manifests().WithAssumedAddress) == 0 {
 			continue
 		}
 		for i := range names[v.Name] {
-			if n := &names[v.Name][i]; n.State == view.Dropped && n.Rule > 0 {
+			if n := &names[v.Name][i]; n.State == status.Dropped && n.Rule > 0 {
 				hosts[n.Host] = true
 			}
 		}

@@ -10,17 +10,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
-	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
 
 type viewHost struct{ view, host string }
 
 // Names returns all names by view: the requested ones, and those that exist in the zones.
-func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) {
+func (s *Session) Names(zones map[string]Zones) (map[string][]status.Name, error) {
 	hosts, existed := s.knownHosts(zones)
-	explained := make([][]view.Name, len(hosts))
+	explained := make([][]status.Name, len(hosts))
 	examiner := s.Examiner()
 	err := parallel.InChunks(len(hosts), func(_, from, to int) {
 		for i := from; i < to; i++ {
@@ -28,15 +28,15 @@ func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) 
 		}
 	})
 
-	names := map[string][]view.Name{}
+	names := map[string][]status.Name{}
 	objects := s.Watcher().Snapshot()
 	for name := range zones {
-		names[name] = make([]view.Name, 0, len(hosts))
+		names[name] = make([]status.Name, 0, len(hosts))
 	}
 	for i, host := range hosts {
 		for _, n := range explained[i] {
 			// A name that external-dns does not request is only listed if it had records in this view, or an object requests it.
-			if n.State != view.Unasked || existed[viewHost{n.View, host}] || len(finding.Requesters(objects, host)) > 0 {
+			if n.State != status.Unasked || existed[viewHost{n.View, host}] || len(finding.Requesters(objects, host)) > 0 {
 				names[n.View] = append(names[n.View], n)
 			}
 		}
@@ -46,7 +46,7 @@ func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) 
 
 // knownHosts returns the sorted hosts of the webhook, external-dns and the zones, and which of them had records before the dry run.
 func (s *Session) knownHosts(zones map[string]Zones) ([]string, map[viewHost]bool) {
-	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
+	hosts := slices.AppendSeq(s.Judge().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
 	existed := map[viewHost]bool{}
 	for name, z := range zones {
 		for _, r := range z.Before {
@@ -62,26 +62,26 @@ func (s *Session) knownHosts(zones map[string]Zones) ([]string, map[viewHost]boo
 }
 
 // Examiner returns an examiner of the current objects that knows the flags of external-dns.
-func (s *Session) Examiner() *finding.Examiner { return s.Current().Provider().Examiner(s.ExternalDNS) }
+func (s *Session) Examiner() *finding.Examiner { return s.Judge().Examiner(s.ExternalDNS) }
 
 // ExplainName returns the state of a name in each view. A running webhook cannot know some of these states, because external-dns does not
 // report its flags, or what it skips.
-func (s *Session) ExplainName(host string, examiner *finding.Examiner) []view.Name {
-	names := s.Current().Provider().ExplainWith(host, examiner)
+func (s *Session) ExplainName(host string, examiner *finding.Examiner) []status.Name {
+	names := s.Judge().ExplainWith(host, examiner)
 	whySkipped := s.ExternalDNS.InvalidRecords()[host]
 	for i := range names {
 		switch n := &names[i]; {
 		case whySkipped != "":
 			markSkipped(n, whySkipped)
-		case n.State == view.Foreign: // it has records that nothing in this cluster requests
+		case n.State == status.Foreign: // it has records that nothing in this cluster requests
 		case !s.ExternalDNS.Manages(host): // also for a name without a known object
-			n.State, n.Decision, n.Doubts = view.Dropped, preview.Excluded, nil
+			n.State, n.Decision, n.Doubts = status.Dropped, preview.Excluded, nil
 			n.Why = finding.ExcludedBy(s.ExternalDNS.DomainFlags())
 		case n.IsUnreported():
 			s.dropIfExcluded(n)
-		case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
+		case n.State == status.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
 			// The records are this external-dns's own, so only its policy keeps it from updating them.
-			n.State = view.Held
+			n.State = status.Held
 			n.Why = "external-dns changes no records with --policy=create-only"
 		default:
 			markIgnored(n)
@@ -91,13 +91,13 @@ func (s *Session) ExplainName(host string, examiner *finding.Examiner) []view.Na
 }
 
 // markSkipped marks a name with a record that external-dns has logged as invalid.
-func markSkipped(n *view.Name, logged string) {
-	if n.State != view.Unasked && n.State != view.Leaving {
+func markSkipped(n *status.Name, logged string) {
+	if n.State != status.Unasked && n.State != status.Leaving {
 		n.Doubts = append(slices.Clip(n.Doubts), logged)
 		return
 	}
-	if n.State == view.Unasked {
-		n.State = view.Refused
+	if n.State == status.Unasked {
+		n.State = status.Refused
 	}
 	if !n.HasKnownCause() {
 		n.Why = logged
@@ -105,7 +105,7 @@ func markSkipped(n *view.Name, logged string) {
 }
 
 // markIgnored adds the requests that have no effect to a name that external-dns reports, and removes its excluded objects.
-func markIgnored(n *view.Name) {
+func markIgnored(n *status.Name) {
 	for _, f := range n.Findings {
 		switch {
 		case isExclusion(f) && len(n.Claims) > 1:
@@ -118,14 +118,14 @@ func markIgnored(n *view.Name) {
 
 func isExclusion(f finding.Finding) bool { return f.IsCause() && f.Kind.IsExclusion() }
 
-func isExcluded(n *view.Name, object claim.Ref) bool {
+func isExcluded(n *status.Name, object claim.Ref) bool {
 	return slices.ContainsFunc(n.Findings, func(f finding.Finding) bool { return f.Object == object && isExclusion(f) })
 }
 
 // dropIfExcluded drops a name if flags and rules exclude all its objects. A pending deletion keeps its state.
-func (s *Session) dropIfExcluded(n *view.Name) {
+func (s *Session) dropIfExcluded(n *status.Name) {
 	objects := finding.Requesters(s.Watcher().Snapshot(), n.Host)
-	if len(objects) == 0 || !slices.Contains([]view.State{view.Unasked, view.Dropped, view.LeftAlone}, n.State) {
+	if len(objects) == 0 || !slices.Contains([]status.State{status.Unasked, status.Dropped, status.LeftAlone}, n.State) {
 		return
 	}
 	decision := preview.Excluded
@@ -138,10 +138,10 @@ func (s *Session) dropIfExcluded(n *view.Name) {
 		}
 		decision = string(policy.Drop)
 	}
-	if i := slices.IndexFunc(n.Findings, isExclusion); i >= 0 && n.State == view.LeftAlone {
+	if i := slices.IndexFunc(n.Findings, isExclusion); i >= 0 && n.State == status.LeftAlone {
 		n.Why = n.Findings[i].String() + ". Its records are kept, because another external-dns may publish them"
 	}
-	n.State, n.Decision = view.Dropped, decision
+	n.State, n.Decision = status.Dropped, decision
 }
 
 // UnknownHosts returns why objects may request names that neither the webhook nor external-dns reports now, or "".

@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
-	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // OtherOwner describes the owner ID that has the most names, if the simulated external-dns owns no name and the user has not set an owner
@@ -40,7 +40,7 @@ func (s *Session) OtherOwner(zones map[string]Zones) string {
 func (s *Session) OutsideZones() string { return s.outsideZones(nil) }
 
 // outsideZones implements OutsideZones. byView may have names that are already known to be in a zone, which saves looking them up.
-func (s *Session) outsideZones(byView map[string][]view.Name) string {
+func (s *Session) outsideZones(byView map[string][]status.Name) string {
 	isInside := map[string]bool{}
 	for _, names := range byView {
 		for i := range names {
@@ -61,7 +61,7 @@ func (s *Session) outsideZones(byView map[string][]view.Name) string {
 }
 
 func (s *Session) isInZoneOfAView(host string) bool {
-	return s.Current().Provider().Explain(host) != nil
+	return s.Judge().Explain(host) != nil
 }
 
 // ignoredKinds describes the kinds with host names in the manifests that neither external-dns nor the webhook reads. Gateways do not count,

@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
-	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/apex"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/share"
@@ -89,7 +89,7 @@ func (s *Session) objectsWithVariables() (objects []string) {
 }
 
 // addViews adds each view to a plan, with the changes of its names. Both maps are by view.
-func (s *Session) addViews(p *preview.Plan, names map[string][]view.Name, zones map[string]Zones) {
+func (s *Session) addViews(p *preview.Plan, names map[string][]status.Name, zones map[string]Zones) {
 	withVariables := s.objectsWithVariables()
 	format := ownership.New(s.Configuration().ExternalDNS).Format()
 	for i, v := range s.Configuration().Views {
@@ -151,7 +151,7 @@ func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		var hosts []string
 		for _, n := range v.Names {
-			isNeverDeleted := n.State == view.Leaving && n.Action == preview.Keep // see explainDeletion
+			isNeverDeleted := n.State == status.Leaving && n.Action == preview.Keep // see explainDeletion
 			isDroppedByRule := strings.HasPrefix(n.Decision, string(policy.Drop))
 			if isNeverDeleted && isDroppedByRule {
 				hosts = append(hosts, n.Host)
@@ -168,7 +168,7 @@ func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 // explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
 // kept, not as waiting for its deletion.
 func (s *Session) explainDeletion(n *preview.Name) {
-	isDeletionForbidden := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
+	isDeletionForbidden := n.State == status.Leaving && s.ExternalDNS.Policy() != "sync"
 	kept := isDeletionForbidden && !n.Action.Changes() // if other records of the name change, the plan shows that instead
 	needsReason := n.Action == preview.Delete || kept || n.DeletionBlocked
 	if !needsReason {

@@ -35,7 +35,7 @@ func (s *Session) Unowned() (needed []*endpoint.Endpoint) {
 // ownerOf returns the owner ID of an existing record, whatever the prefix of its ownership record, or "".
 func (s *Session) ownerOf(e *endpoint.Endpoint) string {
 	viewName, _, _ := policy.SplitSetID(s.rules.Views(), e.SetIdentifier)
-	for _, n := range s.Current().Provider().Explain(e.DNSName) {
+	for _, n := range s.Judge().Explain(e.DNSName) {
 		if n.View != viewName {
 			continue
 		}

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // answer is the beginning of the text about a name.
 type answer struct {
 	state string // the states in the views, or the most urgent problem
 	toDo  string // "" if there is no problem
-	why   string // the view.Name.Why that these two contain
+	why   string // the status.Name.Why that these two contain
 }
 
 // sentenceEnd matches the end of the first sentence of a reason. Advice follows it.
@@ -20,13 +20,13 @@ var sentenceEnd = regexp.MustCompile(`\. [A-Z]`)
 
 func (e Explanation) answer() answer {
 	var parts []string
-	for _, state := range view.States() {
-		same := slices.DeleteFunc(slices.Clone(e.Views), func(n view.Name) bool { return n.State != state })
+	for _, state := range status.States() {
+		same := slices.DeleteFunc(slices.Clone(e.Views), func(n status.Name) bool { return n.State != state })
 		if len(same) == 0 {
 			continue
 		}
-		if first := same[0]; state != view.Published && state != view.Dropped {
-			same = slices.DeleteFunc(same, func(n view.Name) bool { return n.Why != first.Why })
+		if first := same[0]; state != status.Published && state != status.Dropped {
+			same = slices.DeleteFunc(same, func(n status.Name) bool { return n.Why != first.Why })
 			return problemOf(&first, inViews(same))
 		}
 		parts = append(parts, state.Text()+inViews(same))
@@ -42,7 +42,7 @@ func (e Explanation) answer() answer {
 	return a
 }
 
-func inViews(names []view.Name) string {
+func inViews(names []status.Name) string {
 	var views []string
 	for i := range names {
 		views = append(views, names[i].View)
@@ -53,7 +53,7 @@ func inViews(names []view.Name) string {
 	return " in views " + strings.Join(views, ", ")
 }
 
-func problemOf(n *view.Name, where string) answer {
+func problemOf(n *status.Name, where string) answer {
 	a := answer{state: n.State.Text() + where, toDo: toDo(n), why: n.Why}
 	reason := strings.TrimPrefix(n.Why, n.State.Text()+": ")
 	if end := sentenceEnd.FindStringIndex(reason); end != nil {
@@ -66,17 +66,17 @@ func problemOf(n *view.Name, where string) answer {
 }
 
 // toDo returns the advice for a name whose reason has none.
-func toDo(n *view.Name) string {
+func toDo(n *status.Name) string {
 	switch {
-	case n.Situation == view.Suspicious:
+	case n.Situation == status.Suspicious:
 		return "Revert the change, or run `spokedns confirm`"
-	case n.Situation == view.Taken:
+	case n.Situation == status.Taken:
 		return "Ask its owner to release it, or run `spokedns takeover`"
-	case n.Situation == view.NeedsCorrection:
+	case n.Situation == status.NeedsCorrection:
 		return "Correct that. `spokedns doctor` checks all objects and the installation"
-	case n.State == view.Unasked:
+	case n.State == status.Unasked:
 		return "If an object should request it, correct that object. `spokedns doctor` checks all objects and the installation"
-	case n.State == view.Foreign:
+	case n.State == status.Foreign:
 		return "Change it in the program or cluster that has created it"
 	}
 	return "Wait, because that ends by itself"

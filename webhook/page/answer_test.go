@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/page"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func TestTheTextBeginsWithTheAnswerAndWhatToDo(t *testing.T) {
-	published := view.Name{View: "internal", State: view.Published}
-	held := func(name, why string) view.Name {
-		return view.Name{View: name, State: view.Held, Why: why, Situation: view.Suspicious}
+	published := status.Name{View: "internal", State: status.Published}
+	held := func(name, why string) status.Name {
+		return status.Name{View: name, State: status.Held, Why: why, Situation: status.Suspicious}
 	}
-	for want, views := range map[string][]view.Name{
-		"published in view internal; excluded by a rule in view public\n\n": {published, {View: "public", State: view.Dropped}},
+	for want, views := range map[string][]status.Name{
+		"published in view internal; excluded by a rule in view public\n\n": {published, {View: "public", State: status.Dropped}},
 		"held in view public: a is missing\n  Create it\n":                  {published, held("public", "held: a is missing. Create it")},
 		"held in views a, c: x.org is wrong\n  Revert the change, or run": {
 			held("a", "x.org is wrong"), held("b", "y"), held("c", "x.org is wrong"),

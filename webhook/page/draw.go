@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -31,7 +32,7 @@ type All struct {
 	Now     time.Time
 	Version string
 	Names
-	Query view.Query
+	Query status.Query
 	Zones []string
 }
 
@@ -73,8 +74,8 @@ func breakAtDots(host string) template.HTML {
 
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
-		"mark": mark, "states": view.States, "situations": view.Situations, "kubectl": Kubectl, "part": part,
-		"brief": Brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
+		"mark": mark, "states": status.States, "situations": status.Situations, "kubectl": Kubectl, "part": part,
+		"brief": Brief, "doing": describeCall, "word": status.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines, "table": All.table, "counts": All.counts,
 		"showsSituation": showsSituation, "isFailing": All.isFailing, "hasOwnReason": All.hasOwnReason, "noteMark": All.noteMark,
 	})
@@ -92,13 +93,13 @@ const (
 )
 
 // mark returns the color of a state.
-func mark(s view.State) string {
+func mark(s status.State) string {
 	switch s {
-	case view.Failed, view.Refused:
+	case status.Failed, status.Refused:
 		return bad
-	case view.Held, view.LeftAlone, view.Waiting, view.Leaving:
+	case status.Held, status.LeftAlone, status.Waiting, status.Leaving:
 		return warning
-	case view.Published:
+	case status.Published:
 		return good
 	}
 	return ""
@@ -147,7 +148,7 @@ func (a All) Mood() string {
 }
 
 // Count returns the number of all names that have a state in any view, independent of the filters.
-func (a All) Count(state string) int { return a.counts().All[view.State(state)] }
+func (a All) Count(state string) int { return a.counts().All[status.State(state)] }
 
 // First returns the number of the first name on the page.
 func (a All) First() int { return a.counts().Before + 1 }
@@ -200,7 +201,7 @@ func (o One) Mood() string {
 }
 
 // Brief lists the first four values of a name's records in one line: "A 10.0.0.1, 10.0.0.2, AAAA fd00::1".
-func Brief(records []view.Record) string {
+func Brief(records []status.Record) string {
 	const maxValues = 4
 	var listed []string
 	omitted := 0

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -189,7 +190,7 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 
 	e.Views = s.Explain(host)
 	for _, b := range health.Backends {
-		if !slices.ContainsFunc(e.Views, func(n view.Name) bool { return n.View == b.View }) {
+		if !slices.ContainsFunc(e.Views, func(n status.Name) bool { return n.View == b.View }) {
 			e.WithoutZone = append(e.WithoutZone, b.View)
 		}
 	}
@@ -239,7 +240,7 @@ func shortList(names []string) string {
 }
 
 // query parses the filters in a URL. Unknown parameters are errors, because without a filter the result would contain all names.
-func query(given url.Values) (q view.Query, err error) {
+func query(given url.Values) (q status.Query, err error) {
 	for key := range given {
 		value := strings.TrimSpace(given.Get(key))
 		switch key {
@@ -264,14 +265,14 @@ func query(given url.Values) (q view.Query, err error) {
 		case "after":
 			q.After = value
 		case "state":
-			q.State = view.State(value)
-			if value != "" && !slices.Contains(view.States(), q.State) {
-				return q, fmt.Errorf("state: %q: must be one of %q", value, view.States())
+			q.State = status.State(value)
+			if value != "" && !slices.Contains(status.States(), q.State) {
+				return q, fmt.Errorf("state: %q: must be one of %q", value, status.States())
 			}
 		case "situation":
-			q.Situation = view.Situation(value)
-			if value != "" && !slices.Contains(view.Situations(), q.Situation) {
-				return q, fmt.Errorf("situation: %q: must be one of %q", value, view.Situations())
+			q.Situation = status.Situation(value)
+			if value != "" && !slices.Contains(status.Situations(), q.Situation) {
+				return q, fmt.Errorf("situation: %q: must be one of %q", value, status.Situations())
 			}
 		case "limit":
 			q.Limit, err = strconv.Atoi(value)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 const cachedReason = "the records are from the cache, and may have changed since: "
@@ -27,13 +27,13 @@ func (e Explanation) Missing() []string {
 	}
 	for _, n := range e.Views {
 		switch n.State {
-		case view.Published:
+		case status.Published:
 			for _, a := range n.Answers {
 				if why := mismatch(n.Records, a); why != "" {
 					missing = append(missing, "view "+n.View+": "+a.Server+" "+why)
 				}
 			}
-		case view.Dropped: // only missing if all views drop the name, which Excluded reports below
+		case status.Dropped: // only missing if all views drop the name, which Excluded reports below
 		default:
 			missing = append(missing, reason(n))
 		}
@@ -60,7 +60,7 @@ func (e Explanation) Excluded() (reasons []string) {
 		return nil
 	}
 	for _, n := range e.Views {
-		if n.State != view.Dropped {
+		if n.State != status.Dropped {
 			return nil
 		}
 		reasons = append(reasons, reason(n))
@@ -69,12 +69,12 @@ func (e Explanation) Excluded() (reasons []string) {
 }
 
 // reason returns why a view does not publish a name.
-func reason(n view.Name) string {
+func reason(n status.Name) string {
 	inView := "view " + n.View + ": "
 	byRule, isDropDecision := strings.CutPrefix(n.Decision, string(policy.Drop))
 	state := n.State.Text()
 	switch {
-	case n.State == view.Dropped && isDropDecision: // "drop by rule 1" becomes "excluded by rule 1"
+	case n.State == status.Dropped && isDropDecision: // "drop by rule 1" becomes "excluded by rule 1"
 		return inView + "excluded" + byRule
 	case n.Why == "":
 		return inView + state
@@ -86,7 +86,7 @@ func reason(n view.Name) string {
 }
 
 // mismatch describes how the response of a DNS server differs from the records of a name. It returns "" if they are equal.
-func mismatch(records []view.Record, a view.Answer) string {
+func mismatch(records []status.Record, a status.Answer) string {
 	switch {
 	case a.Problem != "":
 		return "does not answer it: " + a.Problem
@@ -102,7 +102,7 @@ func mismatch(records []view.Record, a view.Answer) string {
 }
 
 // hasExactValues reports whether a response has the values of a record, and no others of that type.
-func hasExactValues(a view.Answer, want view.Record) bool {
+func hasExactValues(a status.Answer, want status.Record) bool {
 	answered := map[string]bool{}
 	for _, r := range a.Records {
 		if r.Type != want.Type {

@@ -6,16 +6,16 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/page"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func TestEachRecordShowsItsOwnerIfTheyDiffer(t *testing.T) {
-	name := view.Name{Owner: "spoke-1", Object: "ingress/shop/green", Records: []view.Record{
+	name := status.Name{Owner: "spoke-1", Object: "ingress/shop/green", Records: []status.Record{
 		{Type: "A", SetID: "blue", Owner: "spoke-2", Object: "ingress/shop/blue"},
 		{Type: "A", SetID: "green", Owner: "spoke-1", Object: "ingress/shop/green"},
 		{Type: "MX"},
 	}}
-	explanation := page.Explanation{Views: []view.Name{name}}
+	explanation := page.Explanation{Views: []status.Name{name}}
 	var text, html strings.Builder
 	if err := errors.Join(explanation.Text(&text), page.One{Explanation: explanation}.Render(&html)); err != nil {
 		t.Fatal(err)

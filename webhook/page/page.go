@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Source provides the names. *view.Provider implements it.
 type Source interface {
-	Names(view.Query) view.Listing
-	Explain(host string) []view.Name
-	Ask(ctx context.Context, names []view.Name)
+	Names(status.Query) status.Listing
+	Explain(host string) []status.Name
+	Ask(ctx context.Context, names []status.Name)
 	Health() view.Health
 	Zones() []string
 	WriteZones(io.Writer) error
@@ -42,18 +43,18 @@ func (n NotFound) Error() string { return string(n) }
 // Names is the JSON of /names.
 type Names struct {
 	Health view.Health `json:"health"`
-	view.Listing
+	status.Listing
 }
 
 // Explanation is the JSON of /names/{name}, which describes the state of a host name.
 type Explanation struct {
-	Host    string      `json:"host"`
-	At      time.Time   `json:"at"`
-	Asked   time.Time   `json:"asked,omitzero"`    // when external-dns last sent its desired records
-	Standby string      `json:"standby,omitempty"` // set if another replica is the leader, and has more information
-	Unread  string      `json:"unread,omitempty"`  // why the objects that request the name could not be read
-	Cached  string      `json:"cached,omitempty"`  // why its records come from a cache
-	Views   []view.Name `json:"views"`             // the name in each view that has a zone for it
+	Host    string        `json:"host"`
+	At      time.Time     `json:"at"`
+	Asked   time.Time     `json:"asked,omitzero"`    // when external-dns last sent its desired records
+	Standby string        `json:"standby,omitempty"` // set if another replica is the leader, and has more information
+	Unread  string        `json:"unread,omitempty"`  // why the objects that request the name could not be read
+	Cached  string        `json:"cached,omitempty"`  // why its records come from a cache
+	Views   []status.Name `json:"views"`             // the name in each view that has a zone for it
 
 	WithoutZone []string `json:"viewsWithoutZone,omitempty"` // the other views, which have no zone for the name
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/page/pagetest"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -80,15 +81,15 @@ func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 	if err := json.Unmarshal(send(s, "GET", "/names").Body.Bytes(), &names); err != nil {
 		t.Fatal(err)
 	}
-	want := page.Names{Health: s.Health(), Listing: s.Names(view.Query{})}
-	if diff := cmp.Diff(want, names, cmp.AllowUnexported(view.Change{})); diff != "" {
+	want := page.Names{Health: s.Health(), Listing: s.Names(status.Query{})}
+	if diff := cmp.Diff(want, names, cmp.AllowUnexported(status.Change{})); diff != "" {
 		t.Errorf("/names (-want +got):\n%s", diff)
 	}
 	var e page.Explanation
 	if err := json.Unmarshal(send(s, "GET", "/names/"+pagetest.Host).Body.Bytes(), &e); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(s.Explain(pagetest.Host), e.Views, cmp.AllowUnexported(view.Change{})); diff != "" {
+	if diff := cmp.Diff(s.Explain(pagetest.Host), e.Views, cmp.AllowUnexported(status.Change{})); diff != "" {
 		t.Errorf("/names/%s (-want +got):\n%s", pagetest.Host, diff)
 	}
 }
@@ -97,18 +98,19 @@ func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 func TestUntrustedTextIsEscaped(t *testing.T) {
 	const evil = `"><script>alert(1)</script><svg onload=x>` + "\x1b[2J\u009b2J"
 	s := pagetest.Site(moment())
-	n := view.Name{
-		View: evil, Host: "www.example.org", Zone: evil, State: view.Held, Why: evil, Since: moment(), Decision: evil, Rule: 1, RuleText: evil,
-		Claims: []claim.Ref{{Kind: evil, Namespace: evil, Name: evil}}, Records: []view.Record{{Type: evil, SetID: evil, Values: []string{evil}}},
-		Owner: evil, Object: evil,
-		Answers: []view.Answer{{Server: evil, Problem: evil, Records: []view.Record{{Type: evil, Values: []string{evil}}}}},
+	n := status.Name{
+		View: evil, Host: "www.example.org", Zone: evil, State: status.Held, Why: evil, Since: moment(), Decision: evil, Rule: 1, RuleText: evil,
+		Claims:  []claim.Ref{{Kind: evil, Namespace: evil, Name: evil}},
+		Records: []status.Record{{Type: evil, SetID: evil, Values: []string{evil}}},
+		Owner:   evil, Object: evil,
+		Answers: []status.Answer{{Server: evil, Problem: evil, Records: []status.Record{{Type: evil, Values: []string{evil}}}}},
 	}
-	n.History = make([]view.Change, 1)
+	n.History = make([]status.Change, 1)
 	n.History[0].Old = []string{evil}
 	n.History[0].New = []string{evil}
 	n.History[0].Why = evil
 	n.History[0].By = evil
-	s.Known = []view.Name{n}
+	s.Known = []status.Name{n}
 	s.Is = view.Health{
 		Stopped: []string{evil}, Notes: []string{evil}, Backends: []view.BackendHealth{{View: evil, Kind: evil, Broken: evil, Why: evil}},
 	}
@@ -156,7 +158,7 @@ func TestLinksAreRelativeAndValid(t *testing.T) {
 
 func TestLinksToOtherPagesKeepTheFilters(t *testing.T) {
 	all := pagetest.Site(moment()).All()
-	all.Query = view.Query{Text: "a&b", State: view.Refused, After: "a.example.org", Limit: 10}
+	all.Query = status.Query{Text: "a&b", State: status.Refused, After: "a.example.org", Limit: 10}
 	all.Hosts.Before = 10
 	all.Hosts.Found = 30
 	all.Next = "m.example.org"
@@ -236,8 +238,8 @@ func TestHostNamesBreakAtDots(t *testing.T) {
 }
 
 func TestRecordsHaveTheirProperties(t *testing.T) {
-	record := view.Record{Type: "A", SetID: "blue", TTL: 60, Properties: map[string]string{"comment": "<b>", "aws/weight": "0"}}
-	explanation := page.Explanation{Views: []view.Name{{Records: []view.Record{record}}}}
+	record := status.Record{Type: "A", SetID: "blue", TTL: 60, Properties: map[string]string{"comment": "<b>", "aws/weight": "0"}}
+	explanation := page.Explanation{Views: []status.Name{{Records: []status.Record{record}}}}
 	var text, html strings.Builder
 	if err := explanation.Text(&text); err != nil {
 		t.Fatal(err)

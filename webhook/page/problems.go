@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -18,13 +19,13 @@ func (a All) isFailing(b view.BackendHealth) bool {
 }
 
 // hasOwnReason reports whether the reason of a name is more than an outage, which a note names once for all rows.
-func (a All) hasOwnReason(n *view.Name) bool {
+func (a All) hasOwnReason(n *status.Name) bool {
 	return !a.has(func(p problem.Problem) bool {
-		if p.Kind == problem.ObjectsUnreadable && n.State == view.Held {
+		if p.Kind == problem.ObjectsUnreadable && n.State == status.Held {
 			return true
 		}
 		stopsZone := p.Kind.StopsChanges() && (p.View == "" || p.View == n.View && p.Zone == n.Zone)
-		return stopsZone && (n.State == view.Waiting || n.State == view.Failed && !n.DeletionBlocked)
+		return stopsZone && (n.State == status.Waiting || n.State == status.Failed && !n.DeletionBlocked)
 	})
 }
 

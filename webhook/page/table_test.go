@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/page/pagetest"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func TestEachNameHasOneRow(t *testing.T) {
@@ -38,7 +38,7 @@ func TestEveryPageNamesItsCluster(t *testing.T) {
 
 func TestASourceDoesNotHaveToCountHosts(t *testing.T) {
 	all := pagetest.Site(moment()).All()
-	all.Hosts = view.HostCounts{}
+	all.Hosts = status.HostCounts{}
 	if all.Count("failed") != 1 || all.Last() != all.Found {
 		t.Errorf("got %d failed names, and %d of %d on the only page", all.Count("failed"), all.Last(), all.Found)
 	}

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // Text writes the state of the name for a terminal. The first line is the answer, and the next is what to do.
@@ -63,7 +63,7 @@ type fact struct {
 }
 
 // facts describes the state of a name in a view.
-func facts(n view.Name) []fact {
+func facts(n status.Name) []fact {
 	var situation, why, shared, objects, changes []string
 	if showsSituation(n.Situation) {
 		situation = []string{n.Situation.Text(n.Until)}
@@ -95,9 +95,9 @@ func facts(n view.Name) []fact {
 }
 
 // showsSituation reports whether a situation says more than the reason of a name does.
-func showsSituation(s view.Situation) bool { return s != "" && s != view.NeedsCorrection }
+func showsSituation(s status.Situation) bool { return s != "" && s != status.NeedsCorrection }
 
-func recordLines(n view.Name) (lines []string) {
+func recordLines(n status.Name) (lines []string) {
 	if n.RecordsUnknown {
 		return []string{"unknown, because the zone is not read now"}
 	}
@@ -111,7 +111,7 @@ func recordLines(n view.Name) (lines []string) {
 }
 
 // ownerLines returns the owner of a name, or that of each record if they differ.
-func ownerLines(n view.Name) (lines []string) {
+func ownerLines(n status.Name) (lines []string) {
 	if !hasSeveralOwners(n) {
 		if n.Owner == "" {
 			return nil
@@ -124,8 +124,10 @@ func ownerLines(n view.Name) (lines []string) {
 	return lines
 }
 
-func hasSeveralOwners(n view.Name) bool {
-	return slices.ContainsFunc(n.Records, func(r view.Record) bool { return r.Owner != n.Records[0].Owner || r.Object != n.Records[0].Object })
+func hasSeveralOwners(n status.Name) bool {
+	return slices.ContainsFunc(n.Records, func(r status.Record) bool {
+		return r.Owner != n.Records[0].Owner || r.Object != n.Records[0].Object
+	})
 }
 
 func owner(id, object string) string {
@@ -138,7 +140,7 @@ func owner(id, object string) string {
 	return id + ", for " + object
 }
 
-func answerLines(n view.Name) (lines []string) {
+func answerLines(n status.Name) (lines []string) {
 	for _, a := range n.Answers {
 		for _, r := range a.Records {
 			lines = append(lines, a.Server+": "+record(r))
@@ -152,7 +154,7 @@ func answerLines(n view.Name) (lines []string) {
 	return lines
 }
 
-func decisionLines(n view.Name) []string {
+func decisionLines(n status.Name) []string {
 	if n.Decision == "" {
 		return nil
 	}
@@ -165,7 +167,7 @@ func decisionLines(n view.Name) []string {
 	return lines
 }
 
-func record(r view.Record) string {
+func record(r status.Record) string {
 	separator := " "
 	if slices.ContainsFunc(r.Values, func(value string) bool { return strings.Contains(value, " ") }) {
 		separator = " | "
@@ -174,7 +176,7 @@ func record(r view.Record) string {
 }
 
 // settings describes the TTL, the set identifier and the properties of a record.
-func settings(r view.Record) string {
+func settings(r status.Record) string {
 	parts := []string{fmt.Sprintf("TTL %d", r.TTL)}
 	if r.SetID != "" {
 		parts = append(parts, "set "+r.SetID)
@@ -186,7 +188,7 @@ func settings(r view.Record) string {
 }
 
 // part describes the records of a cluster for a shared name, and whether they are in the answer.
-func part(p view.Part) string {
+func part(p status.Part) string {
 	var parts []string
 	for _, r := range p.Records {
 		parts = append(parts, record(r))
@@ -204,7 +206,7 @@ func part(p view.Part) string {
 }
 
 // changed describes a change of a record.
-func changed(c view.Change) string {
+func changed(c status.Change) string {
 	s := c.Op + " " + c.Type
 	if len(c.Old) > 0 {
 		s += " " + strings.Join(c.Old, " ")

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // withDiagnosis returns a handler for the pages, and for the webhook's report about its own state, which the command doctor reads.
@@ -37,13 +37,13 @@ func (s *Server) diagnose(ctx context.Context, lastRequest time.Time) diagnosis.
 		return diagnosis.Judge(state)
 	}
 
-	p := s.Current().Provider()
+	p := s.Judge()
 	state.DryRun = s.Configuration().DryRun
 	state.HasNewSite = s.sites.anyNew(func(site wanip.Snapshot) bool { return site.IsStarting || site.IPv4.Kind == wanip.Known })
 	state.Health = source.Health()
 	state.Zones = p.ZoneHealth()
 	for _, reported := range diagnosis.ReportedStates() {
-		listing := p.Names(view.Query{State: reported})
+		listing := p.Names(status.Query{State: reported})
 		state.Counts = listing.All // counts the names of all states, so it is the same in each listing
 		state.Examples = append(state.Examples, listing.Names...)
 	}

@@ -76,12 +76,14 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 	var progress events.Progress
 	for pause := eventInterval; sleep.For(ctx, pause) == nil; {
 		pause = eventInterval
-		p := s.Current().Provider()
+		p := s.Judge()
 		if p == nil || !s.leadership.mayWrite() {
 			objects = nil // the other leader creates Events meanwhile
 			continue
 		}
-		inputs := surveyInputs{weak.Make(p), p.RecordsIdentity(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
+		inputs := surveyInputs{
+			weak.Make(p.Provider), p.RecordsIdentity(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems()),
+		}
 		if p.Settled() { // further synchronizations have the same result, so surveys are only needed to repeat Events
 			inputs.externalDNSAt = inputs.externalDNSAt.Truncate(time.Minute)
 		}

@@ -7,7 +7,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/annotation"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // MetadataKeys returns the labels and annotations that are read with a configuration.
@@ -27,8 +29,11 @@ func MetadataKeys(f *config.File) finding.Keys {
 	return keys
 }
 
-// installation returns what the findings about objects depend on.
-func (s *Server) installation(f *config.File) finding.Installation {
+// Judge returns what describes the names of the current configuration, or nil before the first one.
+func (s *Server) Judge() *status.Judge { return s.judge.Load() }
+
+// useJudge describes the names of a new Provider from now on.
+func (s *Server) useJudge(p *view.Provider, f *config.File) {
 	in := finding.Installation{Keys: MetadataKeys(f), ReadsListenerSets: f.Filters.ListenerSets}
 	if w := s.watcher; w != nil {
 		in.IngressClasses = w.IngressClasses
@@ -36,5 +41,5 @@ func (s *Server) installation(f *config.File) finding.Installation {
 			return finding.Attachment(w.Attachment(route, host))
 		}
 	}
-	return in
+	s.judge.Store(status.NewJudge(p, in))
 }

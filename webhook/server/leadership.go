@@ -306,6 +306,7 @@ func (s *Server) renewViews(ctx context.Context, before savedState) error {
 	views := new(view.Switch)
 	views.Replace(p)
 	s.views.Store(views)
+	s.useJudge(p, s.Configuration())
 	if s.hasLocalView() {
 		go func() { // external-dns can synchronize before the term begins, and would then wait with the changes of the other views
 			s.leadership.await(ctx)

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/server/delegation"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // AskNameServers adds an answer for each name server that lacks a name which its primary has. names has one host, once for each view.
-func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
+func (s pageSource) AskNameServers(ctx context.Context, names []status.Name) {
 	const ofThisMachine = ""
 	resolver, err := delegation.NewResolver(ofThisMachine)
 	if err != nil {
@@ -23,7 +23,7 @@ func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 		n := &names[i]
 		zone := s.server.zoneOf(n, names)
 		canQueryPrimary := zone.Primary != nil
-		if !canQueryPrimary || n.State != view.Published {
+		if !canQueryPrimary || n.State != status.Published {
 			continue
 		}
 		var published []backend.RRset
@@ -33,7 +33,7 @@ func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 		running.Go(func() {
 			reasons := resolver.Outdated(ctx, zone, published)
 			for _, server := range slices.Sorted(maps.Keys(reasons)) {
-				n.Answers = append(n.Answers, view.Answer{Server: server, Problem: reasons[server]})
+				n.Answers = append(n.Answers, status.Answer{Server: server, Problem: reasons[server]})
 			}
 		})
 	}
@@ -42,7 +42,7 @@ func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 
 // zoneOf returns the zone of a name, with its primary server, and those of other views that have the same zone. inAllViews has the same
 // host, once for each view.
-func (s *Server) zoneOf(n *view.Name, inAllViews []view.Name) delegation.Zone {
+func (s *Server) zoneOf(n *status.Name, inAllViews []status.Name) delegation.Zone {
 	viewHasZone := map[string]bool{}
 	for i := range inAllViews {
 		viewHasZone[inAllViews[i].View] = inAllViews[i].Zone == n.Zone

@@ -14,27 +14,28 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // PageSource returns what the web pages show, or nil before the first configuration is applied.
 func (s *Server) PageSource() page.Source {
-	p := s.Current().Provider()
+	judge := s.Judge()
 	f := s.Configuration()
-	if p == nil || f == nil {
+	if judge == nil || f == nil {
 		return nil
 	}
-	source := pageSource{Provider: p, server: s, file: f, standby: s.leadership.standby()}
+	source := pageSource{Judge: judge, server: s, file: f, standby: s.leadership.standby()}
 	if s.watcher == nil {
 		return source
 	}
 	return objectPageSource{source, s.watcher}
 }
 
-// pageSource adds the rules of the configuration and the state of the election to what the provider reports.
+// pageSource adds the rules of the configuration and the state of the election to what the judge reports.
 type pageSource struct {
-	*view.Provider
+	*status.Judge
 	server  *Server
 	file    *config.File
 	standby error // why this replica does not write; nil if it may write
@@ -58,7 +59,7 @@ func (s pageSource) Health() view.Health {
 }
 
 // Explain implements page.Source. It adds the text of the rules.
-func (s pageSource) Explain(host string) []view.Name {
+func (s pageSource) Explain(host string) []status.Name {
 	names := s.ExplainWith(host, s.Examiner(nil))
 	for i := range names {
 		names[i].RuleText = s.file.Rule(names[i].View, names[i].Rule)
@@ -75,14 +76,14 @@ type objectPageSource struct {
 var _ page.Objects = objectPageSource{}
 
 // Explain implements page.Source. It adds the similar names if no object is meant to request the name.
-func (s objectPageSource) Explain(host string) []view.Name {
+func (s objectPageSource) Explain(host string) []status.Name {
 	names, objects := s.pageSource.Explain(host), s.watcher.Snapshot()
 	if slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) }) {
 		return names
 	}
 	similar := sync.OnceValue(func() []string { return similarNames(host, objects) })
 	for i := range names {
-		if n := &names[i]; (n.State == view.Unasked || n.State == view.Leaving) && !n.HasKnownCause() {
+		if n := &names[i]; (n.State == status.Unasked || n.State == status.Leaving) && !n.HasKnownCause() {
 			n.Hints = slices.Concat(similar(), n.Hints)
 		}
 	}
@@ -108,7 +109,7 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 	if c == nil {
 		return nil, errorForUnknownObject(object, claims)
 	}
-	if slices.ContainsFunc(c.Hosts, func(host string) bool { return s.Provider.Explain(host) != nil }) {
+	if slices.ContainsFunc(c.Hosts, func(host string) bool { return s.Judge.Explain(host) != nil }) {
 		return c.Hosts, nil
 	}
 

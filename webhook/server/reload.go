@@ -100,6 +100,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	s.keepFields(f, rules, edits.Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
 	idle := s.Current().Replace(p)
+	s.useJudge(p, f)
 	s.retire(idle, s.backends, backends)
 	s.file.Store(f)
 	s.backends = backends

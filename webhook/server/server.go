@@ -32,6 +32,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/objecttarget"
 	"github.com/spokedns/spokedns/webhook/server/ready"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -61,8 +62,9 @@ type Server struct {
 	opener              backendkind.Opener
 	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
 	views               atomic.Pointer[view.Switch]
-	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
-	targetsFile         atomic.Pointer[config.File] // the configuration whose targets are followed and checked
+	judge               atomic.Pointer[status.Judge] // of the current Provider; nil before the first configuration
+	file                atomic.Pointer[config.File]  // the configuration in use; nil before the first
+	targetsFile         atomic.Pointer[config.File]  // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
 	isCommand           bool                            // it began on copies of the zones; see WriteZones
@@ -299,7 +301,6 @@ func (s *Server) newProvider(
 		Metrics:        s.metrics,
 		Places:         map[string]string{},
 		OtherSources:   !f.WatchesAllSources(),
-		Installation:   s.installation(f),
 		Manages:        s.invocation.Manages,
 	}
 	for i, v := range f.Views {

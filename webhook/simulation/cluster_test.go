@@ -21,7 +21,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // cluster is the API server and the external-dns of a history. All runs of the history use them, one after the other, because starting
@@ -142,13 +142,13 @@ func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, 
 }
 
 // explain returns the state of a host in the view on a server.
-func (r *replica) explain(c configuration, server int, host string) view.Name {
-	for _, n := range r.Current().Provider().Explain(host) {
+func (r *replica) explain(c configuration, server int, host string) status.Name {
+	for _, n := range r.Judge().Explain(host) {
 		for _, v := range c.Views {
 			if v.Server == server && v.Name == n.View {
 				return n
 			}
 		}
 	}
-	return view.Name{}
+	return status.Name{}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // Indexes in workingSetup.
@@ -202,8 +202,8 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 		r.change(host, func(o *object) { o.Addresses = nil })
 		r.commit(ctx) // a restart without an edit
 		r.wantAnswer(t, "the object has no address", internal, "10.9.9.9")
-		for _, n := range r.webhook.Current().Provider().Explain(host) {
-			if n.State != view.Held || !strings.Contains(n.Why, `webhook-pause "incident 17"`) {
+		for _, n := range r.webhook.Judge().Explain(host) {
+			if n.State != status.Held || !strings.Contains(n.Why, `webhook-pause "incident 17"`) {
 				t.Errorf("view %s: the name is %s: %s", n.View, n.State, n.Why)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // delivery is how a new configuration reaches the webhook.
@@ -81,7 +81,7 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 		r.takeChanges() // discards those of the first publication
 
 		for _, n := range r.explain() {
-			if !slices.Contains([]view.State{view.Published, view.Dropped, view.Unasked, view.Refused}, n.State) {
+			if !slices.Contains([]status.State{status.Published, status.Dropped, status.Unasked, status.Refused}, n.State) {
 				t.Fatalf("before the edit, %s is %s in view %s: %s", n.Host, n.State, n.View, n.Why)
 			}
 		}
@@ -170,9 +170,9 @@ func (r *editRun) serverOf(viewName string) *dnsServer {
 }
 
 // explain returns the states of all names in all views.
-func (r *editRun) explain() (names []view.Name) {
+func (r *editRun) explain() (names []status.Name) {
 	for _, host := range r.hosts() {
-		names = append(names, r.webhook.Current().Provider().Explain(host)...)
+		names = append(names, r.webhook.Judge().Explain(host)...)
 	}
 	return names
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/edittest"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 const (
@@ -151,7 +151,7 @@ func checkReport(t *testing.T, r *editRun, e edittest.Edit) {
 func checkStates(t *testing.T, r *editRun) {
 	t.Helper()
 	for _, n := range r.explain() {
-		if n.State == view.Published && len(r.serverOf(n.View).records().at(n.Host)) == 0 {
+		if n.State == status.Published && len(r.serverOf(n.View).records().at(n.Host)) == 0 {
 			t.Errorf("%s: %s is published in view %s, but has no record", visible, n.Host, n.View)
 		}
 	}

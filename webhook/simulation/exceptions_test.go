@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // The predicates in this file look at a run of a history, which is a list of moments: one for each step. A moment has its step (Put,
@@ -201,7 +201,7 @@ func (r *run) wasJustHeld(at name) bool {
 
 func (m moment) holds(at name) bool {
 	return slices.ContainsFunc(m.actual.forAnyOwner(at.host), func(s *settled) bool {
-		return s.states[at].State == view.Held || s.states[at].State == view.Refused
+		return s.states[at].State == status.Held || s.states[at].State == status.Refused
 	})
 }
 
@@ -616,7 +616,7 @@ func (r *run) hasAliasConflict(at name) bool {
 	m := r.moments[r.now]
 	requestsText := slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" })
 	existing := r.recordsInZone(at)
-	lacksAddress := m.actual.states[at].State == view.Published && !m.actual.records[at].hasAddress() // external-dns discards the CNAME
+	lacksAddress := m.actual.states[at].State == status.Published && !m.actual.records[at].hasAddress() // external-dns discards the CNAME
 	hasOrphan := r.isOfFormerObject(at)
 	return requestsText && len(existing) > 0 && !hasOrphan &&
 		(slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME) || lacksAddress && m.pointsToHostName(at))

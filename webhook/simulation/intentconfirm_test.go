@@ -14,7 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // confirmationPoll is how often the leader reads the confirmations.
@@ -23,12 +23,12 @@ const confirmationPoll = 2 * time.Second
 // confirm does what `spokedns confirm` does: it asks the leader for the suspicious names and the waiting deletions of a namespace, or of
 // all for "", and adds them to the Lease.
 func (r *intentRun) confirm(ctx context.Context, namespace string) {
-	all, chosen := r.listCurrent(ctx), r.list(ctx, view.Suspicious, namespace)
+	all, chosen := r.listCurrent(ctx), r.list(ctx, status.Suspicious, namespace)
 	if all.Health.Standby != "" || !all.Health.HasSynchronized {
 		return // The command asks the user to try again.
 	}
-	waiting := r.list(ctx, view.Delayed, namespace)
-	waiting.Names = slices.DeleteFunc(waiting.Names, func(n view.Name) bool { return len(n.Grounds) == 0 })
+	waiting := r.list(ctx, status.Delayed, namespace)
+	waiting.Names = slices.DeleteFunc(waiting.Names, func(n status.Name) bool { return len(n.Grounds) == 0 })
 	r.locked(func() {
 		r.checkListing(namespace, r.namesOf(all), r.namesOf(chosen))
 		r.expectConfirmation(namespace, r.namesOf(all), slices.Concat(r.namesOf(chosen), r.namesOf(waiting)))
@@ -48,7 +48,7 @@ func (r *intentRun) confirm(ctx context.Context, namespace string) {
 func (r *intentRun) listCurrent(ctx context.Context) page.Names {
 	const timeout, pollInterval, watchDelay = 2 * time.Minute, time.Second, time.Second
 	for {
-		names, waited := r.list(ctx, view.Suspicious, ""), r.elapsed()-r.changedAt
+		names, waited := r.list(ctx, status.Suspicious, ""), r.elapsed()-r.changedAt
 		isCurrent := names.Health.HasSynchronized && names.SecondsBehind < (waited-watchDelay).Seconds()
 		if isCurrent || waited > timeout || r.hasLostOrLeaked() {
 			return names
@@ -57,7 +57,7 @@ func (r *intentRun) listCurrent(ctx context.Context) page.Names {
 	}
 }
 
-func (r *intentRun) list(ctx context.Context, situation view.Situation, namespace string) (names page.Names) {
+func (r *intentRun) list(ctx context.Context, situation status.Situation, namespace string) (names page.Names) {
 	query := url.Values{"situation": {string(situation)}, "namespace": {namespace}}
 	request := httptest.NewRequestWithContext(ctx, http.MethodGet, "/names?"+query.Encode(), nil)
 	request.Header.Set("Accept", "application/json")

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // The properties of an intentHistory have no exceptions. The callers of the methods in this file must hold mu.
@@ -228,7 +228,7 @@ func (r *intentRun) checkDeadlines(leader *replica) {
 			r.report(arrives, e, "was confirmed at %v, but %s", e.confirmedAt.Round(time.Second), difference)
 		case !e.mayBeBlocked:
 			r.report(arrives, e, "needs no confirmation, but %s", difference)
-		case explained.Situation != view.Suspicious && r.elapsed() >= r.processedAt:
+		case explained.Situation != status.Suspicious && r.elapsed() >= r.processedAt:
 			r.report(arrives, e, "cannot be confirmed, and %s", difference)
 		}
 	}

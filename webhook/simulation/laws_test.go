@@ -7,7 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -25,7 +25,7 @@ func (m moment) wants(at name) bool {
 	requesters := m.requesting(at.host)
 	isOnlyObjectRefused := len(requesters) == 1 && requesters[0].isRefusedByService() && requesters[0].hasAddressOrGateway()
 	state := m.wanted.states[at]
-	isAddressRefused := isOnlyObjectRefused && state.State == view.Refused && isAddressRefusal(state.Why)
+	isAddressRefused := isOnlyObjectRefused && state.State == status.Refused && isAddressRefusal(state.Why)
 	lacksAddress := func(s *settled) bool { return !s.records[at].hasAddress() }
 	return !slices.ContainsFunc(m.wanted.forAnyOwner(at.host), lacksAddress) || isAddressRefused
 }
@@ -85,7 +85,7 @@ func (r *run) hasRuleByAddress(m moment, at name, actions ...policy.Action) bool
 
 // checkExcluded checks that a name has no address if a rule drops its only object, and the webhook has had the time to notice that. This
 // also applies while external-dns is behind, and if the object may not use the name. The caller must hold mu.
-func (r *run) checkExcluded(at name, explained view.Name) {
+func (r *run) checkExcluded(at name, explained status.Name) {
 	m := r.moments[r.now]
 	requesters := m.requesting(at.host)
 	if len(requesters) != 1 {
@@ -124,7 +124,7 @@ func (r *run) mustWaitForExternalDNS(m moment, at name) bool {
 
 // checkNamespace checks that an object keeps an exclusive name. Once the name was published for this object alone, it must not be denied to
 // the object without a valid reason (see mayTakeNameFrom). The caller must hold mu.
-func (r *run) checkNamespace(at name, explained view.Name) {
+func (r *run) checkNamespace(at name, explained status.Name) {
 	if !r.Installation.deletes() || r.Installation.NoRegistry {
 		return
 	}

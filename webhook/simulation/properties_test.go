@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -192,7 +192,7 @@ func (r *run) checkAfterStep() {
 		}
 		r.checkExcluded(at, explained)
 		r.checkNamespace(at, explained)
-		if explained.State == view.Published {
+		if explained.State == status.Published {
 			r.checkPublished(at, explained)
 		}
 	}
@@ -245,7 +245,7 @@ func (r *run) checkForeignRecords(server int, all records) {
 }
 
 // checkPublished checks a name that explain reports as published.
-func (r *run) checkPublished(at name, explained view.Name) {
+func (r *run) checkPublished(at name, explained status.Name) {
 	inZone := r.recordsInZone(at)
 	r.checkShownValues(at, explained, inZone)
 	r.checkSettledValues(at, inZone)
@@ -253,7 +253,7 @@ func (r *run) checkPublished(at name, explained view.Name) {
 }
 
 // checkShownValues checks that explain shows the values that are in the zone.
-func (r *run) checkShownValues(at name, explained view.Name, inZone records) {
+func (r *run) checkShownValues(at name, explained status.Name, inZone records) {
 	var shown records
 	for _, record := range explained.Records {
 		shown = append(shown, backend.RRset{Key: backend.Key{Name: at.host, Type: record.Type}, Values: record.Values})

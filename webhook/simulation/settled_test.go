@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // name is a host name on a DNS server.
@@ -25,7 +25,7 @@ type name struct {
 type settled struct {
 	world
 	records map[name]records
-	states  map[name]view.Name
+	states  map[name]status.Name
 	byOwner map[string]*settled // as if only one namespace had objects; see settleWithOwners
 }
 
@@ -126,7 +126,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	s.synchronizeUntilSettled(ctx, w)
 	must(s.client.Records(ctx)) // begins another synchronization; without that, explain would still expect changes
 
-	state := &settled{world: w, records: map[name]records{}, states: map[name]view.Name{}}
+	state := &settled{world: w, records: map[name]records{}, states: map[name]status.Name{}}
 	for _, at := range namesIn(w.config, s.hosts) {
 		state.records[at] = n.servers[at.server].records().at(at.host)
 		state.states[at] = webhook.explain(w.config, at.server, at.host)

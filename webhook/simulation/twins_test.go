@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // checkTwins compares a run with its twins. A twin repeats the run without something that must have no effect.
@@ -279,7 +279,7 @@ func (s *settler) compareWithoutAddress(v policy.View, o object, withAddress, wi
 		if explained.View != v.Name {
 			continue
 		}
-		isPublishedByRule := explained.State == view.Published && explained.Rule > 0 // Rule counts from 1
+		isPublishedByRule := explained.State == status.Published && explained.Rule > 0 // Rule counts from 1
 		mustExist := isPublishedByRule && v.Rules[explained.Rule-1].EvenWithoutAddress
 		want, got := withAddress.records[at], withoutAddress.records[at]
 		if len(got) == 0 && !mustExist {

@@ -57,7 +57,7 @@ type adjuster struct {
 	holders         *holders
 
 	lastError    atomic.Pointer[error]        // nil if the last Adjust has succeeded
-	noticedHosts atomic.Pointer[noticedHosts] // of the last Adjust
+	noticedHosts atomic.Pointer[NoticedHosts] // of the last Adjust
 }
 
 // adjustSettings is the part of the Config that an adjuster needs.

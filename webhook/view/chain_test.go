@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -195,7 +196,7 @@ func TestUnlistedTypeIsWrittenOnce(t *testing.T) {
 		for range 50 {
 			c.settle("publish", eps{endpoint.NewEndpoint("mail.example.org", "MX", "10 mx.example.org")}, "mail.example.org")
 		}
-		if n := c.Explain("mail.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "set types") {
+		if n := c.Explain("mail.example.org")[0]; n.State != status.Failed || !strings.Contains(n.Why, "set types") {
 			t.Errorf("the name is %s: %s", n.State, n.Why)
 		}
 	})

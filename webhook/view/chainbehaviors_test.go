@@ -15,7 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // storing returns a setting with which the service changes records without announcing it.
@@ -132,7 +132,7 @@ func TestInvalidRecordsBehindProviders(t *testing.T) {
 				if got, want := c.held(), fmt.Sprintf("map[203.0.113.1:2 203.0.113.2:%d owner:%d]", names-2, names); got != want {
 					t.Errorf("the provider has %s, want %s", got, want)
 				}
-				if n := c.Explain(invalid[0])[0]; n.State != view.Failed {
+				if n := c.Explain(invalid[0])[0]; n.State != status.Failed {
 					t.Errorf("%s is %s: %s", n.Host, n.State, n.Why)
 				}
 			})

@@ -17,7 +17,7 @@ import (
 // NameInView identifies a host name in a view.
 type NameInView struct{ View, Host string }
 
-// Confirmation is the consent of a user to one of the Grounds of a Name.
+// Confirmation is the consent of a user to one of the grounds of a name.
 type Confirmation = deletion.Confirmation
 
 // confirmations are those that are in use. The zero value has none.
@@ -60,8 +60,8 @@ func (p *Provider) UseConfirmations(all []Confirmation) (open []Confirmation) {
 	if len(all) == 0 {
 		return nil
 	}
-	k := p.explainer.knowledge()
-	if !k.hasSynchronized() {
+	k := p.Knowledge()
+	if !k.HasSynchronized() {
 		return all
 	}
 
@@ -80,7 +80,7 @@ func (p *Provider) UseConfirmations(all []Confirmation) (open []Confirmation) {
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(c Confirmation) bool {
 		n := NameInView{c.View, c.Host}
-		grounds, since := k.groundsOf(n)
+		grounds, since := k.GroundsOf(n)
 		isListed := slices.ContainsFunc(grounds, func(ground string) bool { return c.Covers(ground, since) })
 		isOfEdit := slices.ContainsFunc(editsOf[n], func(ground string) bool { return c.Covers(ground, time.Time{}) })
 		isOfDeletion := slices.ContainsFunc(k.verdictsOf(n), c.IsNeededFor)
@@ -89,10 +89,10 @@ func (p *Provider) UseConfirmations(all []Confirmation) (open []Confirmation) {
 	})
 }
 
-// groundsOf returns Name.Grounds and Name.GroundsSince.
-func (k *knowledge) groundsOf(n NameInView) (grounds []string, since time.Time) {
-	d, isDecided := k.decisions[k.hostHash(n.View, n.Host)]
-	isHeldByEdit, isFilteredByEdit := isDecided && d.isSuspicious, false
+// GroundsOf returns what a user can confirm of a name, and the time after which that has not changed.
+func (k *Knowledge) GroundsOf(n NameInView) (grounds []string, since time.Time) {
+	d, isDecided := k.Decisions[k.HostHash(n.View, n.Host)]
+	isHeldByEdit, isFilteredByEdit := isDecided && d.IsSuspicious, false
 	if isHeldByEdit {
 		grounds = deletion.GroundsAfterEdit()
 	}
@@ -112,18 +112,18 @@ func (k *knowledge) groundsOf(n NameInView) (grounds []string, since time.Time) 
 }
 
 // verdictsOf returns all pending deletions of a name.
-func (k *knowledge) verdictsOf(n NameInView) []deletion.Verdict {
-	key := k.hostHash(n.View, n.Host)
-	if v, isPending := k.verdicts[key]; isPending {
+func (k *Knowledge) verdictsOf(n NameInView) []deletion.Verdict {
+	key := k.HostHash(n.View, n.Host)
+	if v, isPending := k.Verdicts[key]; isPending {
 		return append(slices.Clip(k.otherVerdicts[key]), v)
 	}
 	return nil
 }
 
 // namesAffectedBy returns the names whose records a dangling edit may change.
-func (k *knowledge) namesAffectedBy(edit ruleedit.Dangling) (names []NameInView) {
-	for _, host := range k.rulesWithFacts().HostsAffectedBy(edit) {
-		for _, v := range k.views.All {
+func (k *Knowledge) namesAffectedBy(edit ruleedit.Dangling) (names []NameInView) {
+	for _, host := range k.RulesWithFacts().HostsAffectedBy(edit) {
+		for _, v := range k.Views.All {
 			if edit.IsOfFilters() || edit.Rule.View == v.Name {
 				names = append(names, NameInView{v.Name, host})
 			}
@@ -133,31 +133,31 @@ func (k *knowledge) namesAffectedBy(edit ruleedit.Dangling) (names []NameInView)
 }
 
 // mayBeSuspicious reports whether the last synchronization has found a name Suspicious, or could not decide about it.
-func (k *knowledge) mayBeSuspicious(n NameInView) bool {
-	return k.isSuspicious(k.hostHash(n.View, n.Host)) || k.isInUnusedZone(n)
+func (k *Knowledge) mayBeSuspicious(n NameInView) bool {
+	return k.IsSuspicious(k.HostHash(n.View, n.Host)) || k.isInUnusedZone(n)
 }
 
-func (k *knowledge) isHeld(n NameInView) bool {
-	d, isDecided := k.decisions[k.hostHash(n.View, n.Host)]
-	return isDecided && d.action == policy.Hold
+func (k *Knowledge) isHeld(n NameInView) bool {
+	d, isDecided := k.Decisions[k.HostHash(n.View, n.Host)]
+	return isDecided && d.Action == policy.Hold
 }
 
 // isUndecided reports whether a name is paused, or held for lack of information.
-func (k *knowledge) isUndecided(n NameInView) bool {
-	d := k.decisions[k.hostHash(n.View, n.Host)]
-	return k.isHeld(n) && !d.isSuspicious
+func (k *Knowledge) isUndecided(n NameInView) bool {
+	d := k.Decisions[k.HostHash(n.View, n.Host)]
+	return k.isHeld(n) && !d.IsSuspicious
 }
 
 // isInUnusedZone reports whether a name is in a zone that the last synchronization has left out, or the next one will, for example because
 // it cannot be read.
-func (k *knowledge) isInUnusedZone(n NameInView) bool {
-	v := k.views.ByName[n.View]
+func (k *Knowledge) isInUnusedZone(n NameInView) bool {
+	v := k.Views.ByName[n.View]
 	if v == nil {
 		return false
 	}
-	zone, isInUse := k.zoning.ZoneOf(v, n.Host)
-	if isInUse && k.result.zoning != nil {
-		_, isInUse = k.result.zoning.ZoneOf(v, n.Host)
+	zone, isInUse := k.Zoning.ZoneOf(v, n.Host)
+	if isInUse && k.reviewedZoning != nil {
+		_, isInUse = k.reviewedZoning.ZoneOf(v, n.Host)
 	}
-	return zone != "" && (!isInUse || k.result.zoning == nil)
+	return zone != "" && (!isInUse || k.reviewedZoning == nil)
 }

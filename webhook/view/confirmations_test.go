@@ -12,17 +12,18 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // suspicious returns the confirmations for the names that await one, in one namespace or in all.
 func (s *spoke) suspicious(namespace string) []view.Confirmation {
-	return s.listed(view.Suspicious, namespace)
+	return s.listed(status.Suspicious, namespace)
 }
 
-func (s *spoke) listed(situation view.Situation, namespace string) []view.Confirmation {
+func (s *spoke) listed(situation status.Situation, namespace string) []view.Confirmation {
 	defer time.Sleep(time.Minute) // until the cached listing has expired
-	return confirmation.Of(s.rig.Names(view.Query{Situation: situation, Namespace: namespace, Limit: 1000}).Names, time.Now())
+	return confirmation.Of(s.rig.Names(status.Query{Situation: situation, Namespace: namespace, Limit: 1000}).Names, time.Now())
 }
 
 // confirm passes confirmations to the webhook as the server does, and returns those that are left after a minute.
@@ -209,7 +210,7 @@ func TestDeletedNamesThatAnotherOwnerCreatesNeedNoConfirmation(t *testing.T) {
 		runSpokes(time.Minute, second)
 		runSpokes(time.Minute, first)
 		first.expect("www", hubAddress, "10.2.0.1")
-		if got := first.listed(view.Taken, ""); len(got) > 0 {
+		if got := first.listed(status.Taken, ""); len(got) > 0 {
 			t.Errorf("got %v, want nothing to confirm", got)
 		}
 	})
@@ -222,7 +223,7 @@ func TestFurtherDeletionsDoNotBlockThoseThatWereConfirmedWhileTheyWaited(t *test
 		s.reload()
 		s.request(slices.Concat(ingressesOf("a", 3), ingressesOf("b", 3))...)
 		s.request(ingressesOf("b", 3)...)
-		left := s.confirm(s.listed(view.Delayed, "a"))
+		left := s.confirm(s.listed(status.Delayed, "a"))
 		s.deleteIngresses()
 		s.confirm(left)
 		runSpokes(10*time.Minute, s)
@@ -452,7 +453,7 @@ func TestAListingIsBehindWhileAZoneIsUnavailable(t *testing.T) {
 		public := s.failIn("public")
 		behind := func() float64 {
 			defer time.Sleep(time.Minute) // until the cached listing has expired
-			return s.rig.Names(view.Query{}).SecondsBehind
+			return s.rig.Names(status.Query{}).SecondsBehind
 		}
 		s.request("a public www 10.1.0.1")
 		if got := behind(); got > 60 {

@@ -34,10 +34,10 @@ type hostKey struct{ view, name string }
 func (k hostKey) hash(seed maphash.Seed) uint64 { return maphash.Comparable(seed, k) }
 
 // decisionLog stores the decisions of the last Adjust and the failures of the last Apply. So only changes are logged, and users can query
-// the reason for the state of each name (see Name).
+// the reason for the state of each name (see Knowledge).
 type decisionLog struct {
 	mu sync.Mutex
-	reasons
+	Reasons
 	loggedFailures     map[uint64]struct{} // hashes of the failures of the last Apply
 	counted            []problem.Problem   // the numbers of held and failing names in the last Adjust
 	refused            []problem.Problem   // the numbers of its refusals
@@ -46,80 +46,87 @@ type decisionLog struct {
 	lastStart          int64               // of the last round, in Unix time
 }
 
-// reasons explain the state of names. The key of each map is reasons.hostHash; a collision only gives a name a wrong explanation.
+// Reasons explain the state of names. The key of each map is Reasons.HostHash; a collision only gives a name a wrong explanation.
 // The maps are replaced, not changed, so that readers need no lock.
-type reasons struct {
-	seed maphash.Seed // never changes
+type Reasons struct {
+	Seed maphash.Seed // never changes
 
-	decisions         map[uint64]decision
-	previousDecisions map[uint64]decision // names that only the Adjust before the last one had; a second external-dns may request them
-	rulings           map[uint64]*ruling  // those of decisions, by their own hash; most names share one
-	refusals          map[uint64]string   // why requested records cannot be published
-	taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
-	failedChanges     map[uint64]string   // why changes of the last Apply failed
+	Decisions         map[uint64]Decision
+	previousDecisions map[uint64]Decision // names that only the Adjust before the last one had; a second external-dns may request them
+	Rulings           map[uint64]*Ruling  // those of decisions, by their own hash; most names share one
+	Refusals          map[uint64]string   // why requested records cannot be published
+	Taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
+	FailedChanges     map[uint64]string   // why changes of the last Apply failed
 }
 
-// hostHash identifies a host name in a view.
-func (r *reasons) hostHash(view, host string) uint64 { return hostKey{view, host}.hash(r.seed) }
+// HostHash identifies a host name in a view.
+func (r *Reasons) HostHash(view, host string) uint64 { return hostKey{view, host}.hash(r.Seed) }
 
-// decision returns the last decision about a name. If two external-dns instances share the webhook, they take turns, so the names of the
+// Decision returns the last decision about a name. If two external-dns instances share the webhook, they take turns, so the names of the
 // other instance are in previousDecisions.
-func (r *reasons) decision(key uint64) (d decision, decided bool) {
-	d, decided = r.decisions[key]
+func (r *Reasons) Decision(key uint64) (d Decision, decided bool) {
+	d, decided = r.Decisions[key]
 	if !decided {
 		d, decided = r.previousDecisions[key]
 	}
 	return d, decided
 }
 
-func (l *decisionLog) currentReasons() reasons {
+func (l *decisionLog) currentReasons() Reasons {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.reasons
+	return l.Reasons
 }
 
-// decision is the last decision about a name.
-type decision struct {
+// Decision is the last decision about a name.
+type Decision struct {
 	contentHash uint64 // hash of the ruling and of the objects that request the name
-	*ruling
-	since int64 // when the decision was first made, in Unix time
+	*Ruling
+	Since int64 // when the decision was first made, in Unix time
 }
 
 // usualLag is how long external-dns and the webhook can have different versions of an object before that is reported.
 const usualLag = time.Minute
 
 // isUsualLag reports whether a name was only held for a moment at a Unix time, as after every change of its objects.
-func (d decision) isUsualLag(at int64) bool {
-	return d.ruling != nil && d.isLagging && at-d.since < int64(usualLag/time.Second)
+func (d Decision) isUsualLag(at int64) bool {
+	return d.Ruling != nil && d.IsLagging && at-d.Since < int64(usualLag/time.Second)
 }
 
-// ruling is the part of a decision that many names have in common. It is stored once for all of them.
-type ruling struct {
-	action          policy.Action
-	rule            int    // the index of the rule, or a constant such as policy.NoAddress
-	outcome         string // policy.Decision.Outcome
-	detail          string
-	ignoredSettings []string    // warnings about ignored settings of the objects
-	inNoView        string      // policy.Detail.InNoView
-	conflict        string      // policy.Detail.Conflict
-	denied          []Denial    // the objects that are not allowed to use the name
-	dropped         []claim.Ref // the objects that a rule excludes
-	defended        []defense   // the objects that own the name, if others are denied
+// Ruling is the part of a decision that many names have in common. It is stored once for all of them.
+type Ruling struct {
+	Action          policy.Action
+	Rule            int    // the index of the rule, or a constant such as policy.NoAddress
+	Outcome         string // policy.Decision.Outcome
+	Detail          string
+	IgnoredSettings []string    // warnings about ignored settings of the objects
+	InNoView        string      // policy.Detail.InNoView
+	Conflict        string      // policy.Detail.Conflict
+	Denied          []Denial    // the objects that are not allowed to use the name
+	Dropped         []claim.Ref // the objects that a rule excludes
+	Defended        []Defense   // the objects that own the name, if others are denied
 
-	isFailing    bool // see policy.Detail.Failing
-	isSuspicious bool // see policy.Detail.Suspicious
-	isPaused     bool // see policy.Detail.Paused
-	isLagging    bool // see policy.Detail.IsLagging
+	IsFailing    bool // see policy.Detail.Failing
+	IsSuspicious bool // see policy.Detail.Suspicious
+	IsPaused     bool // see policy.Detail.Paused
+	IsLagging    bool // see policy.Detail.IsLagging
 }
 
-func (r *ruling) denies(object claim.Ref) bool {
-	return slices.ContainsFunc(r.denied, func(d Denial) bool { return d.Object == object })
+// Denies reports whether an object is not allowed to use the name.
+func (r *Ruling) Denies(object claim.Ref) bool {
+	return slices.ContainsFunc(r.Denied, func(d Denial) bool { return d.Object == object })
 }
 
-// defense is a request for a name that an object in another namespace owns.
-type defense struct {
-	holder, requester claim.Ref
-	host              string
+// Denial is an object that requests a name which belongs to another namespace.
+type Denial struct {
+	Object claim.Ref `json:"object"`
+	Why    string    `json:"why"`
+}
+
+// Defense is a request for a name that an object in another namespace owns.
+type Defense struct {
+	Holder, Requester claim.Ref
+	Host              string
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -165,11 +172,11 @@ func (h *hash) addClaims(d *policy.Decision) *hash {
 // decisionRound collects the decisions of one Adjust. When the round ends, they replace the decisions in the decisionLog.
 type decisionRound struct {
 	*decisionLog
-	before               reasons
+	before               Reasons
 	start, previousStart int64 // of this round and the last one, in Unix time
 
-	current        map[uint64]decision
-	currentRulings map[uint64]*ruling
+	current        map[uint64]Decision
+	currentRulings map[uint64]*Ruling
 	counts         map[[2]string]int  // number of names, by view and action
 	failing        map[string]int     // number of names with a failing health check, by view
 	changed        int                // number of decisions that are new or have changed
@@ -181,18 +188,18 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return &decisionRound{
-		decisionLog: l, before: l.reasons, start: time.Now().Unix(), previousStart: l.lastStart,
-		current: make(map[uint64]decision, max(names, len(l.decisions))), currentRulings: map[uint64]*ruling{},
+		decisionLog: l, before: l.Reasons, start: time.Now().Unix(), previousStart: l.lastStart,
+		current: make(map[uint64]Decision, max(names, len(l.Decisions))), currentRulings: map[uint64]*Ruling{},
 		counts: map[[2]string]int{}, failing: map[string]int{}, logged: map[slog.Level]int{},
 	}
 }
 
 // sharedRuling returns the ruling of a decision. It reuses a ruling with the same hash from this round or the last one.
-func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) *ruling {
+func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) *Ruling {
 	if r := round.currentRulings[rulingHash]; r != nil {
 		return r
 	}
-	r := round.before.rulings[rulingHash]
+	r := round.before.Rulings[rulingHash]
 	if r == nil {
 		r = newRuling(d)
 	}
@@ -201,21 +208,21 @@ func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) 
 }
 
 // newRuling returns the ruling of a decision.
-func newRuling(d *policy.Decision) *ruling {
-	r := &ruling{action: d.Action, rule: d.Rule, outcome: d.Outcome()}
+func newRuling(d *policy.Decision) *Ruling {
+	r := &Ruling{Action: d.Action, Rule: d.Rule, Outcome: d.Outcome()}
 	if d.Detail == nil {
 		return r
 	}
-	r.detail = d.Detail.String()
-	r.ignoredSettings = d.Detail.Ignored
-	r.inNoView = d.Detail.InNoView
-	r.conflict, r.isFailing = d.Detail.Conflict, d.Detail.Failing != ""
-	r.dropped = slices.Clone(d.Detail.Dropped)
-	r.isSuspicious, r.isPaused, r.isLagging = d.Detail.Suspicious, d.Detail.Paused, d.Detail.IsLagging
+	r.Detail = d.Detail.String()
+	r.IgnoredSettings = d.Detail.Ignored
+	r.InNoView = d.Detail.InNoView
+	r.Conflict, r.IsFailing = d.Detail.Conflict, d.Detail.Failing != ""
+	r.Dropped = slices.Clone(d.Detail.Dropped)
+	r.IsSuspicious, r.IsPaused, r.IsLagging = d.Detail.Suspicious, d.Detail.Paused, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {
-		r.denied = append(r.denied, Denial{refused.Claim.Ref, refused.String()})
+		r.Denied = append(r.Denied, Denial{refused.Claim.Ref, refused.String()})
 		if refused.Holder != nil {
-			r.defended = append(r.defended, defense{holder: refused.Holder.Ref, requester: refused.Claim.Ref, host: refused.Host})
+			r.Defended = append(r.Defended, Defense{Holder: refused.Holder.Ref, Requester: refused.Claim.Ref, Host: refused.Host})
 		}
 	}
 	return r
@@ -246,9 +253,9 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 	}
 }
 
-// isUsualLag is decision.isUsualLag for a decision of this round.
+// isUsualLag is Decision.isUsualLag for a decision of this round.
 func (round *decisionRound) isUsualLag(d *policy.Decision) bool {
-	return d.Detail != nil && d.Detail.IsLagging && round.current[round.hostHash(d.View, d.Host)].isUsualLag(round.start)
+	return d.Detail != nil && d.Detail.IsLagging && round.current[round.HostHash(d.View, d.Host)].isUsualLag(round.start)
 }
 
 // count counts a decision for the metrics.
@@ -261,16 +268,16 @@ func (round *decisionRound) count(d *policy.Decision) {
 
 // store adds a decision to the round, and reports whether it differs from the last decision about its name, or has become unusual.
 func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
-	h := newHash(round.seed)
+	h := newHash(round.Seed)
 	rulingHash := h.addRuling(d).Sum64()
 	contentHash := h.addClaims(d).Sum64() // of the ruling and the objects
-	latest := decision{contentHash: contentHash, ruling: round.sharedRuling(rulingHash, d), since: round.start}
+	latest := Decision{contentHash: contentHash, Ruling: round.sharedRuling(rulingHash, d), Since: round.start}
 
-	key := round.hostHash(d.View, d.Host)
-	before, known := round.before.decision(key)
+	key := round.HostHash(d.View, d.Host)
+	before, known := round.before.Decision(key)
 	isNew = !known || before.contentHash != contentHash
 	if !isNew {
-		latest.since = before.since
+		latest.Since = before.Since
 	}
 	round.current[key] = latest
 	return isNew || latest.isUsualLag(round.previousStart) && !latest.isUsualLag(round.start)
@@ -282,15 +289,15 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if shown := round.logged[slog.LevelInfo] + round.logged[slog.LevelWarn]; round.changed > shown {
-		log.InfoContext(ctx, "more decisions changed than are shown", "changed", round.changed, "shown", shown, "first", l.decisions == nil)
+		log.InfoContext(ctx, "more decisions changed than are shown", "changed", round.changed, "shown", shown, "first", l.Decisions == nil)
 	}
-	l.previousDecisions = map[uint64]decision{}
-	for key, value := range l.decisions {
+	l.previousDecisions = map[uint64]Decision{}
+	for key, value := range l.Decisions {
 		if _, again := round.current[key]; !again {
 			l.previousDecisions[key] = value
 		}
 	}
-	l.decisions, l.rulings, l.lastStart = round.current, round.currentRulings, round.start
+	l.Decisions, l.Rulings, l.lastStart = round.current, round.currentRulings, round.start
 	zones.Replace(m.decisions, round.counts)
 	l.counted = nil
 	for key, n := range round.counts {
@@ -326,18 +333,18 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	current := make(map[uint64]string, len(refusals))
-	l.taken = map[uint64]bool{}
+	l.Taken = map[uint64]bool{}
 	for _, r := range refusals {
-		key := l.hostHash(r.view.Name, r.key.Name)
-		l.taken[key] = l.taken[key] || r.situation() == Taken
-		current[key] = joinReasons(current[key], r.key.Type+": "+r.err.Error())
+		key := l.HostHash(r.view.Name, r.key.Name)
+		l.Taken[key] = l.Taken[key] || r.isTaken()
+		current[key] = JoinReasons(current[key], r.key.Type+": "+r.err.Error())
 	}
 
 	counts := map[[2]string]int{}
 	changed := 0
 	for _, r := range refusals {
 		counts[[2]string{r.view.Name, r.label}]++
-		if key := l.hostHash(r.view.Name, r.key.Name); current[key] == l.refusals[key] {
+		if key := l.HostHash(r.view.Name, r.key.Name); current[key] == l.Refusals[key] {
 			continue
 		}
 		changed++
@@ -351,20 +358,20 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	}
 
 	// Names that only the previous Adjust had may belong to another external-dns, so they keep their reasons.
-	for key, reason := range l.refusals {
+	for key, reason := range l.Refusals {
 		if _, isOfPreviousAdjust := l.previousDecisions[key]; isOfPreviousAdjust && current[key] == "" {
 			current[key] = reason
 		}
 	}
-	l.refusals, l.refused = current, nil
+	l.Refusals, l.refused = current, nil
 	for key, n := range counts {
 		l.refused = append(l.refused, countIn(problem.RecordsRefused, key[0], n, "records are rejected as "+key[1]))
 	}
 	zones.Replace(m.refusedNow, counts)
 }
 
-// joinReasons appends another to reasons, unless one of them contains the other.
-func joinReasons(reasons, another string) string {
+// JoinReasons appends another to reasons, unless one of them contains the other.
+func JoinReasons(reasons, another string) string {
 	switch {
 	case strings.Contains(another, reasons):
 		return another
@@ -383,7 +390,7 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 
 	// external-dns's whole plan repeats every change that is still needed, so its failures replace the earlier ones. A failover only changes
 	// some names, so the earlier failures remain unless no name has one any more.
-	earlierFailuresAreObsolete := out.Origin == write.FromPlan || len(l.failedChanges) == 0
+	earlierFailuresAreObsolete := out.Origin == write.FromPlan || len(l.FailedChanges) == 0
 	if earlierFailuresAreObsolete {
 		l.loggedFailures = logged
 	}
@@ -399,7 +406,7 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 	changed := 0
 	for _, f := range failures {
 		record := f.Entry.Key.String()
-		key := newHash(l.seed).add(f.ViewName(), f.Entry.Op(), record, f.Kind.String()).Sum64()
+		key := newHash(l.Seed).add(f.ViewName(), f.Entry.Op(), record, f.Kind.String()).Sum64()
 		current[key] = struct{}{}
 		level := slog.LevelWarn
 		_, wasLogged := l.loggedFailures[key]
@@ -423,18 +430,18 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 // noteFailedChanges stores why the changes of each name have failed. The unit of a change is its host name, also for an ownership record.
 // The caller must hold mu.
 func (l *decisionLog) noteFailedChanges(attempted []*write.Entry, out *write.Outcome) {
-	earlier := l.failedChanges
-	l.failedChanges = make(map[uint64]string, out.Missing())
+	earlier := l.FailedChanges
+	l.FailedChanges = make(map[uint64]string, out.Missing())
 	if out.Origin != write.FromPlan && len(earlier) > 0 { // the names that were not attempted now keep their failures
-		maps.Copy(l.failedChanges, earlier)
+		maps.Copy(l.FailedChanges, earlier)
 		for _, x := range attempted {
-			delete(l.failedChanges, l.hostHash(x.View.Name, x.Unit))
+			delete(l.FailedChanges, l.HostHash(x.View.Name, x.Unit))
 		}
 	}
 	for x, why := range out.Reasons() {
 		if x.View != nil {
-			key := l.hostHash(x.View.Name, x.Unit)
-			l.failedChanges[key] = joinReasons(l.failedChanges[key], why)
+			key := l.HostHash(x.View.Name, x.Unit)
+			l.FailedChanges[key] = JoinReasons(l.FailedChanges[key], why)
 		}
 	}
 }
@@ -445,7 +452,7 @@ func (l *decisionLog) synchronizationStarted() (areFailuresObsolete bool) {
 	defer l.mu.Unlock()
 	areFailuresObsolete, l.failuresAreCurrent = !l.failuresAreCurrent, false
 	if areFailuresObsolete {
-		l.failedChanges = nil
+		l.FailedChanges = nil
 	}
 	return areFailuresObsolete
 }

@@ -18,7 +18,7 @@ func TestManyDecisionsDoNotDisplaceWarnings(t *testing.T) {
 		}
 	}
 	var out strings.Builder
-	l := &decisionLog{reasons: reasons{seed: maphash.MakeSeed()}}
+	l := &decisionLog{Reasons: Reasons{Seed: maphash.MakeSeed()}}
 	l.newRound(len(decisions)).add(t.Context(), slog.New(slog.NewTextHandler(&out, nil)), decisions)
 	for _, level := range []string{"level=INFO", "level=WARN"} {
 		if got := strings.Count(out.String(), level); got != 100 {

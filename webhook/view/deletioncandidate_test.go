@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -315,7 +316,7 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		if n := dns.rig.counter(t, "spokedns_deletions_refused_total", "object_namespace", "b"); n != 100 {
 			t.Errorf("%v refused deletions are counted", n)
 		}
-		if n := dns.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
+		if n := dns.rig.Explain("h7.b.example.org")[0]; n.State != status.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
 			t.Errorf("%+v, want advice in the reason", n)
 		}
 

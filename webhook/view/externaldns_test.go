@@ -25,6 +25,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -411,7 +412,7 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 		}
 		dns.settle(rt)
 		// An edit can leave a rule without any object, which looks like a mistake. Here, all edits are intended.
-		suspicious := dns.rig.Names(view.Query{Situation: view.Suspicious, Limit: 1000}).Names
+		suspicious := dns.rig.Names(status.Query{Situation: status.Suspicious, Limit: 1000}).Names
 		confirmed := dns.rig.UseConfirmations(confirmation.Of(suspicious, time.Now()))
 		if len(confirmed) > 0 {
 			dns.settle(rt)

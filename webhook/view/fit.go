@@ -25,11 +25,9 @@ type refusal struct {
 	keepsPublished bool // an existing record is kept in its place; the retainer decides that
 }
 
-func (r *refusal) situation() Situation {
-	if errors.Is(r.err, errOtherCluster) || errors.Is(r.err, errTaken) {
-		return Taken
-	}
-	return NeedsCorrection
+// isTaken reports whether the name belongs to somebody else.
+func (r *refusal) isTaken() bool {
+	return errors.Is(r.err, errOtherCluster) || errors.Is(r.err, errTaken)
 }
 
 // fitter converts the endpoints of one Adjust to the form in which their views store them, or refuses them.

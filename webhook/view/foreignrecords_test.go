@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
-	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // withForeignShop returns an external-dns that manages many types, in zones where another program has a record at shopHost.
@@ -59,7 +59,7 @@ func (dns *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...st
 	}
 }
 
-func (dns *externalDNS) checkShopState(t *testing.T, want view.State) {
+func (dns *externalDNS) checkShopState(t *testing.T, want status.State) {
 	t.Helper()
 	for _, n := range dns.rig.Explain(shopHost) {
 		if n.State != want {
@@ -76,11 +76,11 @@ func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
 			dns.readsOwnership = readsOwnership
 			dns.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
 			dns.synchronize(t)
-			dns.checkShopState(t, view.Waiting)
+			dns.checkShopState(t, status.Waiting)
 			dns.synchronize(t)
 			dns.checkShopRecords(t, foreign, "A 203.0.113.1")
 			dns.settle(t)
-			dns.checkShopState(t, view.Published)
+			dns.checkShopState(t, status.Published)
 
 			dns.setObjects([]object{shopOf("a", "AAAA", "2001:db8::1")})
 			dns.synchronize(t)
@@ -90,7 +90,7 @@ func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
 			dns.setObjects([]object{shopOf("a", "A", "203.0.113.1"), shopOf("a", strings.Fields(foreign)[0], "20 other.example.net")})
 			dns.settle(t)
 			dns.checkShopRecords(t, foreign, "A 203.0.113.1")
-			dns.checkShopState(t, view.LeftAlone)
+			dns.checkShopState(t, status.LeftAlone)
 
 			dns.setObjects(nil)
 			dns.settle(t)
@@ -132,7 +132,7 @@ func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
 			dns.setObjects(objects)
 			dns.settle(t)
 			dns.checkShopRecords(t, foreign)
-			dns.checkShopState(t, view.LeftAlone)
+			dns.checkShopState(t, status.LeftAlone)
 		})
 	}
 }
@@ -169,7 +169,7 @@ func TestObjectsCannotUseTheSetIdentifierForForeignRecords(t *testing.T) {
 	o.endpoints[0].SetIdentifier = o.claim.SetIDs[0]
 	dns.setObjects([]object{o})
 	dns.settle(t)
-	dns.checkShopState(t, view.Refused)
+	dns.checkShopState(t, status.Refused)
 }
 
 func TestAWildcardAndItsReplacementDoNotShareAnOwnershipRecord(t *testing.T) {

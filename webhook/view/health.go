@@ -53,10 +53,10 @@ func (p *Provider) HealthWith(problems []problem.Problem) Health {
 	h := Health{
 		Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Problems: problems, Notes: problem.Notes(problems),
 		Stopped:         problem.Messages(problem.Where(problems, func(k problem.Kind) bool { return k == problem.DeletionsRefused })),
-		HasSynchronized: p.decisionLog.currentReasons().decisions != nil,
+		HasSynchronized: p.decisionLog.currentReasons().Decisions != nil,
 	}
 	if p.config.DryRun {
-		h.Notes = append(h.Notes, dryRunReason)
+		h.Notes = append(h.Notes, DryRunReason)
 	}
 	return h
 }
@@ -128,3 +128,6 @@ func (p *Provider) Ready() error { return p.zones.Ready() }
 
 // Readable reports for each view that has zones whether all of them could be read at the last attempt. It sends no request.
 func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }
+
+// DryRunReason says why nothing changes in a dry run.
+const DryRunReason = "this is a dry run (dryRun), so the webhook changes no record. Remove that setting to make the change"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -28,7 +29,7 @@ func setHeartbeat(on bool, spokes ...*spoke) {
 // owners returns a line for each owner in the internal view: its ID, number of names, state and version.
 func (s *spoke) owners() string {
 	var all []string
-	for _, o := range s.rig.Names(view.Query{View: "internal"}).Owners {
+	for _, o := range s.rig.Names(status.Query{View: "internal"}).Owners {
 		all = append(all, strings.TrimSpace(fmt.Sprintln(o.ID, o.Names, o.State, o.Version)))
 	}
 	return strings.Join(all, "\n")
@@ -51,7 +52,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		before := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply")
 		runSpokes(2*time.Hour, all...)
 		check(t, "owners", third.owners(), "spoke-1 2 running 1.2.3", "spoke-2 1 running 1.2.3", "spoke-3 1 unknown")
-		check(t, "names of spoke-1 in both views", fmt.Sprint(third.rig.Names(view.Query{Owner: "spoke-1"}).Found), "3")
+		check(t, "names of spoke-1 in both views", fmt.Sprint(third.rig.Names(status.Query{Owner: "spoke-1"}).Found), "3")
 		check(t, "hosts", strings.Join(third.rig.Hosts(), " "), "old.example.org shop.example.org wiki.example.org www.example.org")
 		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply") - before; n < 4 || n > 5 {
 			t.Errorf("%v heartbeats were written in two hours, want 4 or 5", n)
@@ -125,7 +126,7 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 		second.expectReport(report.StillPublished, "spokedns confirm")
 		for _, label := range []string{"blog", "www", "api"} {
 			second.expect(label, hubAddress, "10.1.0.1")
-			if n := second.rig.Explain(label + ".example.org")[0]; n.Situation != view.Taken || !n.DeletionBlocked {
+			if n := second.rig.Explain(label + ".example.org")[0]; n.Situation != status.Taken || !n.DeletionBlocked {
 				t.Errorf("%s is not offered for a confirmation: %+v", label, n)
 			}
 		}
@@ -160,7 +161,7 @@ func TestOnlyAConfirmationForTheOtherClusterDeletesItsRecord(t *testing.T) {
 		check(t, "confirmations", fmt.Sprint(left), "[]")
 		clone.expect("blog", hubAddress, "10.1.0.1")
 
-		clone.confirm(clone.listed(view.Taken, ""))
+		clone.confirm(clone.listed(status.Taken, ""))
 		clone.expect("blog", noAddress, noAddress)
 	})
 }

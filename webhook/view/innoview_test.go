@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
-	"github.com/spokedns/spokedns/webhook/view"
 )
 
 func TestUsersAreWarnedIfAnAnnotationLeavesANameInNoView(t *testing.T) {
@@ -30,7 +30,7 @@ func TestUsersAreWarnedIfAnAnnotationLeavesANameInNoView(t *testing.T) {
 	if all := dns.rig.reported(); !slices.ContainsFunc(all, isWarning) {
 		t.Errorf("got the reports %+v, want a warning with %q", all, want)
 	}
-	if n := dns.rig.Explain("wiki.example.org")[1]; n.State != view.Dropped || !strings.HasSuffix(n.Why, want) || n.InNoView != n.Why {
+	if n := dns.rig.Explain("wiki.example.org")[1]; n.State != status.Dropped || !strings.HasSuffix(n.Why, want) || n.InNoView != n.Why {
 		t.Errorf("got %+v, want an excluded name with the warning %q", n, want)
 	}
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // pages returns the names on all pages of a query.
-func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names []view.Name) {
+func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q status.Query) (names []status.Name) {
 	for {
 		page := r.Names(q)
 		if page.Before != len(names) {
@@ -43,7 +44,7 @@ func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names 
 }
 
 // countHosts returns the number of hosts that have a state in any view. "" is any state.
-func countHosts(names []view.Name, state view.State) int {
+func countHosts(names []status.Name, state status.State) int {
 	hosts := map[string]bool{}
 	for _, n := range names {
 		if state == "" || n.State == state {
@@ -54,18 +55,18 @@ func countHosts(names []view.Name, state view.State) int {
 }
 
 // checkHosts checks that a page counts each host once, and has its hosts in all views. found are the names on all pages of the query.
-func checkHosts(rt *rapid.T, page view.Listing, q view.Query, all, found []view.Name) {
+func checkHosts(rt *rapid.T, page status.Listing, q status.Query, all, found []status.Name) {
 	if want := countHosts(found, ""); page.Hosts.Found != want {
 		rt.Fatalf("%+v finds %d hosts, want %d", q, page.Hosts.Found, want)
 	}
-	for _, state := range view.States() {
+	for _, state := range status.States() {
 		isSelected := q.State == "" || q.State == state
 		if page.Hosts.All[state] != countHosts(all, state) || isSelected && page.Hosts.States[state] != countHosts(found, state) {
 			rt.Fatalf("%+v: wrong number for %s in %+v", q, state, page.Hosts)
 		}
 	}
-	want := slices.DeleteFunc(slices.Clone(all), func(n view.Name) bool {
-		isOnPage := slices.ContainsFunc(page.Names, func(shown view.Name) bool { return shown.Host == n.Host })
+	want := slices.DeleteFunc(slices.Clone(all), func(n status.Name) bool {
+		isOnPage := slices.ContainsFunc(page.Names, func(shown status.Name) bool { return shown.Host == n.Host })
 		return !isOnPage || q.View != "" && q.View != n.View
 	})
 	if got := len(page.Names) + len(page.InOtherViews); got != len(want) {
@@ -74,7 +75,7 @@ func checkHosts(rt *rapid.T, page view.Listing, q view.Query, all, found []view.
 }
 
 // listedNameMatches reports whether a name passes all filters of a query.
-func listedNameMatches(n view.Name, q view.Query, x *claim.Index) bool {
+func listedNameMatches(n status.Name, q status.Query, x *claim.Index) bool {
 	inNamespace := func(r claim.Ref) bool { return r.Namespace == q.Namespace && slices.Contains(x.Get(r).Hosts, n.Host) }
 	matchesView := q.View == "" || n.View == q.View
 	matchesZone := q.Zone == "" || n.Zone == q.Zone
@@ -86,7 +87,7 @@ func listedNameMatches(n view.Name, q view.Query, x *claim.Index) bool {
 }
 
 // isListedTooLate reports whether a name belongs before the previous one. The order is by host, with the view public first.
-func isListedTooLate(n, previous view.Name) bool {
+func isListedTooLate(n, previous status.Name) bool {
 	if n.Host == previous.Host {
 		return n.View == "public"
 	}
@@ -95,7 +96,7 @@ func isListedTooLate(n, previous view.Name) bool {
 
 type hostInView struct{ view, host string }
 
-func checkListedOnceInOrder(rt *rapid.T, all []view.Name, want map[hostInView]bool) {
+func checkListedOnceInOrder(rt *rapid.T, all []status.Name, want map[hostInView]bool) {
 	seen := map[hostInView]bool{}
 	for i, n := range all {
 		key := hostInView{n.View, n.Host}
@@ -165,21 +166,21 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 		r.apply(t, changes)
 		r.records(t)
 
-		all := r.pages(rt, view.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
+		all := r.pages(rt, status.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
 		checkListedOnceInOrder(rt, all, want)
 
-		q := view.Query{
+		q := status.Query{
 			Text:      draw("text", "", "s", ".sub"),
 			View:      draw("view", "", "public", "internal"),
 			Zone:      draw("in zone", "", "example.org", "sub.example.org"),
-			State:     view.State(draw("state", "", "published", "dropped", "unasked", "foreign")),
+			State:     status.State(draw("state", "", "published", "dropped", "unasked", "foreign")),
 			Namespace: draw("of namespace", "", "a", "b"),
 			Limit:     3,
 		}
 		found := r.pages(rt, q)
 		checkHosts(rt, r.Names(q), q, all, found)
-		chosen := slices.DeleteFunc(all, func(n view.Name) bool { return !listedNameMatches(n, q, x) })
-		same := func(a, b view.Name) bool { return a.View == b.View && a.Host == b.Host }
+		chosen := slices.DeleteFunc(all, func(n status.Name) bool { return !listedNameMatches(n, q, x) })
+		same := func(a, b status.Name) bool { return a.View == b.View && a.Host == b.Host }
 		if !slices.EqualFunc(found, chosen, same) {
 			rt.Fatalf("%+v finds %d names, want %d", q, len(found), len(chosen))
 		}
@@ -196,7 +197,7 @@ func TestNamesAreListedWithoutKubernetes(t *testing.T) {
 		a("bad.example.org", "nonsense"), a("www.example.net", "192.0.2.1"))})
 	r.records(t)
 	var got []string
-	for _, n := range r.Names(view.Query{}).Names {
+	for _, n := range r.Names(status.Query{}).Names {
 		got = append(got, n.Host+" "+string(n.State))
 	}
 	if want := []string{"admin.example.org dropped", "bad.example.org held", "www.example.org published"}; !slices.Equal(got, want) {
@@ -244,9 +245,9 @@ func BenchmarkNames(b *testing.B) {
 	r.apply(b, plan.Changes{Create: create})
 	r.records(b)
 	r.adjust(b, in...)
-	for name, q := range map[string]view.Query{
+	for name, q := range map[string]status.Query{
 		"":              {},
-		" by state":     {State: view.Published},
+		" by state":     {State: status.Published},
 		" by text":      {Text: "0999"},
 		" by namespace": {Namespace: "shop", After: "host-050000.example.org"},
 	} {

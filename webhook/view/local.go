@@ -58,7 +58,7 @@ func (p *Provider) Published() error {
 	for _, b := range backendHealth(p.zones) {
 		switch isLocal := p.zones.Views.ByName[b.View].Local; {
 		case isLocal && p.config.DryRun:
-			return fmt.Errorf("view %s: %s", b.View, dryRunReason)
+			return fmt.Errorf("view %s: %s", b.View, DryRunReason)
 		case isLocal && b.Broken != "":
 			return fmt.Errorf("view %s: %s", b.View, b.Why)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // host returns an object of a team that requests one record.
@@ -267,7 +267,7 @@ func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
 	}
 	dns.wantRecord(t, "preferred", www, "A", "192.0.2.1")
 	dns.wantNoRecord(t, "replaced", www, "CNAME")
-	if got := dns.rig.Explain(www)[0]; got.State != view.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
+	if got := dns.rig.Explain(www)[0]; got.State != status.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
 		t.Errorf("the name is %s: %s", got.State, got.Why)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -31,7 +32,7 @@ func ingressFor(class, host string) object {
 }
 
 // hasStateAndReason reports whether a name is in a state, with a reason that contains why.
-func hasStateAndReason(n view.Name, state view.State, why string) bool {
+func hasStateAndReason(n status.Name, state status.State, why string) bool {
 	return n.State == state && strings.Contains(n.Why, why)
 }
 
@@ -84,7 +85,7 @@ func TestStatesOfNames(t *testing.T) {
 		ingressFor("", "www.example.org"), ingressFor("internal", "admin.example.org"), ingressFor("site", "site.example.org"),
 		ingressFor("", "byhand.example.org"), ingressFor("", "stuck.example.org"), idle,
 	})
-	if n := dns.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
+	if n := dns.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != status.Waiting {
 		t.Errorf("before the first synchronization: %+v, want the state Waiting", n)
 	}
 
@@ -92,16 +93,16 @@ func TestStatesOfNames(t *testing.T) {
 		dns.synchronize(t)
 	}
 	for host, want := range map[string]struct {
-		state view.State
+		state status.State
 		why   string
 	}{
-		"www.example.org":    {view.Published, ""},
-		"admin.example.org":  {view.Dropped, ""},
-		"site.example.org":   {view.Held, "held"},
-		"byhand.example.org": {view.LeftAlone, "no ownership record"},
-		"stuck.example.org":  {view.Failed, "refused"},
-		"idle.example.org":   {view.Unasked, "ingress/shop/idle requests the name, but external-dns does not report the object"},
-		"other.example.org":  {view.Foreign, "no ownership record"},
+		"www.example.org":    {status.Published, ""},
+		"admin.example.org":  {status.Dropped, ""},
+		"site.example.org":   {status.Held, "held"},
+		"byhand.example.org": {status.LeftAlone, "no ownership record"},
+		"stuck.example.org":  {status.Failed, "refused"},
+		"idle.example.org":   {status.Unasked, "ingress/shop/idle requests the name, but external-dns does not report the object"},
+		"other.example.org":  {status.Foreign, "no ownership record"},
 	} {
 		n := dns.rig.Explain(host)
 		if len(n) != 1 || !hasStateAndReason(n[0], want.state, want.why) {
@@ -168,7 +169,7 @@ func TestReportsAboutIgnoredSettings(t *testing.T) {
 
 	n := dns.rig.Explain("typo.example.org")[0]
 	switch {
-	case n.State != view.Published:
+	case n.State != status.Published:
 		t.Errorf("%+v, want a published name", n)
 	case len(n.Doubts) != 1:
 		t.Errorf("%+v, want one warning", n)

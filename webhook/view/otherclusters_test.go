@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -96,7 +97,7 @@ func TestANameWithTheSameHubAddressIsNotOwned(t *testing.T) {
 		second.request("dev public www 10.1.0.1")
 		second.expectReport(report.LeftAlone, "spoke-1")
 		for _, n := range second.rig.Explain("www.example.org") {
-			check(t, "state in view "+n.View, string(n.State), string(view.LeftAlone))
+			check(t, "state in view "+n.View, string(n.State), string(status.LeftAlone))
 		}
 	})
 }
@@ -216,8 +217,8 @@ func TestARecordWithoutAnOwnerIsReportedWhateverItsValue(t *testing.T) {
 			s.expect("www", address, "10.1.0.1")
 			s.expectReport(report.LeftAlone, "spokedns takeover")
 			names := s.rig.Explain("www.example.org")
-			check(t, "state in view public", string(names[0].State), string(view.LeftAlone))
-			check(t, "state in view internal", string(names[1].State), string(view.Published))
+			check(t, "state in view public", string(names[0].State), string(status.LeftAlone))
+			check(t, "state in view internal", string(names[1].State), string(status.Published))
 		})
 	}
 }
@@ -232,7 +233,7 @@ func TestARecordThatExternalDNSExcludesNeedsNoOwner(t *testing.T) {
 		s.reload()
 		s.request("shop public www 10.1.0.1")
 		s.expect("www", hubAddress, "10.1.0.1")
-		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(view.Published))
+		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(status.Published))
 	})
 }
 
@@ -247,6 +248,6 @@ func TestTheFirstSynchronizationReportsARecordThatOnlyLacksAnOwner(t *testing.T)
 		if _, err := s.trySynchronize(t); err != nil {
 			t.Fatal(err)
 		}
-		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(view.LeftAlone))
+		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
 	})
 }

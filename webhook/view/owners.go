@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/gauge"
-	"github.com/spokedns/spokedns/webhook/policy/exclusive"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -37,23 +36,8 @@ const (
 	OwnerSilent  OwnerState = "silent"  // its heartbeat is older
 )
 
-// owners returns the owners of the zones that a query selects.
-func (k *knowledge) owners(q *Query) []Owner {
-	all := []Owner{}
-	if k.snapshot == nil {
-		return all
-	}
-	for i := range k.snapshot.Contents {
-		content := &k.snapshot.Contents[i]
-		if q.selectsZone(content.ViewZone) {
-			all = append(all, ownersOf(content, k.snapshot)...)
-		}
-	}
-	return all
-}
-
-// ownersOf returns the owners of a zone, sorted. It omits removed clusters that have left nothing but their heartbeat.
-func ownersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
+// OwnersOf returns the owners of a zone, sorted. It omits removed clusters that have left nothing but their heartbeat.
+func OwnersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
 	states := map[share.Presence]OwnerState{
 		share.Unknown: OwnerUnknown, share.Running: OwnerRunning, share.Late: OwnerLate, share.Gone: OwnerSilent,
 	}
@@ -75,12 +59,6 @@ func ownersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
 	return all
 }
 
-// hasOwner reports whether an owner ID has records of a name.
-func (k *knowledge) hasOwner(n *listed, id string) bool {
-	isOwner := func(h exclusive.Holder) bool { return h.Owner == id && h.Exists }
-	return k.snapshot != nil && slices.ContainsFunc(k.snapshot.Holders(n.View, n.host), isOwner)
-}
-
 // silentOwners returns the other owners that still have names, but have written no heartbeat for a day. snapshot may be nil.
 func silentOwners(snapshot *zones.Snapshot) (silent []Owner) {
 	if snapshot == nil {
@@ -91,7 +69,7 @@ func silentOwners(snapshot *zones.Snapshot) (silent []Owner) {
 		content := &snapshot.Contents[i]
 		installations := slices.Collect(maps.Values(content.Shared.Installations()))
 		if slices.ContainsFunc(installations, isGone) { // counting names takes time
-			silent = append(silent, ownersOf(content, snapshot)...)
+			silent = append(silent, OwnersOf(content, snapshot)...)
 		}
 	}
 	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })

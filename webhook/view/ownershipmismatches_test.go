@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -232,7 +233,7 @@ func TestThoroughComparesInEveryAdjust(t *testing.T) {
 		all = append(all, a(fmt.Sprintf("n%d.example.org", i), "192.0.2.2"))
 	}
 	dns.request(t, all...)
-	if got := dns.rig.Explain("nobodys.example.org"); len(got) != 1 || got[0].State != view.LeftAlone {
+	if got := dns.rig.Explain("nobodys.example.org"); len(got) != 1 || got[0].State != status.LeftAlone {
 		t.Errorf("got %+v, want it left alone", got)
 	}
 }
@@ -434,7 +435,7 @@ func TestANameOfAnotherOwnerIsReportedInAnyOrderOfItsRecords(t *testing.T) {
 	dns.zones["public"] = &reordering{Backend: dns.zones["public"]}
 	dns.configure(t, one())
 	dns.request(t, record("CNAME", "www.example.org", "lb.example.net"))
-	if got := dns.rig.Explain("www.example.org"); got[0].State != view.LeftAlone {
+	if got := dns.rig.Explain("www.example.org"); got[0].State != status.LeftAlone {
 		t.Errorf("got %+v, want the name left alone", got)
 	}
 }

@@ -24,8 +24,7 @@ type parts struct {
 	sharedNames *clusters.SharedNames
 	heartbeats  *clusters.Heartbeats
 
-	explainer *explainer
-	rereader  *rereader
+	rereader *rereader
 
 	// The parts above use these.
 	edits    *editMonitor
@@ -46,13 +45,6 @@ func (p *Provider) connect(l *lasting) {
 	p.rereader = &rereader{
 		zones: p.zones, obstacles: &p.obstacles, synchronization: &p.synchronization, renewZones: c.RenewZones,
 		limit: rate.NewLimiter(questionsPerSecond, questionBurst), questions: map[string]*question{}, changedAt: map[string]time.Time{},
-	}
-	p.explainer = &explainer{
-		setup: setup{
-			views: &p.zones.Views, rules: c.Policy, dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
-		},
-		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
-		mismatches: &p.mismatches, deletions: p.deletions, facts: p.facts, filter: p.filter, history: p.history, rereader: p.rereader,
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -16,7 +17,7 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	www := ingressFor("", "www.example.org")
 	other := ingressFor("", "other.example.org")
-	expect := func(host string, state view.State, why string) {
+	expect := func(host string, state status.State, why string) {
 		t.Helper()
 		if n := dns.rig.Explain(host); len(n) != 1 || !hasStateAndReason(n[0], state, why) {
 			t.Errorf("%s: %+v, want it %s, because %q", host, n, state, why)
@@ -27,7 +28,7 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	for range 3 {
 		dns.synchronize(t)
 	}
-	expect("www.example.org", view.Published, "")
+	expect("www.example.org", status.Published, "")
 
 	moved := ingressFor("", "www.example.org")
 	moved.claim.Targets = []string{"10.0.0.2"}
@@ -35,18 +36,18 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.2").WithLabel(endpoint.ResourceLabelKey, moved.claim.Ref.String()),
 	}
 	dns.setObjects([]object{moved, other})
-	expect("www.example.org", view.Waiting, "an object that requests the name has changed")
-	expect("other.example.org", view.Published, "")
+	expect("www.example.org", status.Waiting, "an object that requests the name has changed")
+	expect("other.example.org", status.Published, "")
 
 	dns.synchronize(t)
-	expect("www.example.org", view.Published, "")
+	expect("www.example.org", status.Published, "")
 
 	pending := ingressFor("", "www.example.org")
 	pending.claim.Targets = nil
 	pending.endpoints = nil
 	dns.setObjects([]object{moved, other, {claim: pending.claim}})
 	dns.setObjects([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
-	expect("www.example.org", view.Published, "")
+	expect("www.example.org", status.Published, "")
 }
 
 // Drained returns an error until external-dns requests nothing, finds nothing to delete, and could read all zones.
@@ -105,12 +106,12 @@ func TestDrainedReportsFailedDeletions(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("%v, want it to say that the server refuses", err)
 	}
-	if n := dns.rig.Explain("stuck.example.org"); len(n) != 1 || !hasStateAndReason(n[0], view.Failed, "refused") {
+	if n := dns.rig.Explain("stuck.example.org"); len(n) != 1 || !hasStateAndReason(n[0], status.Failed, "refused") {
 		t.Errorf("%+v, want it to have failed, because the server refuses", n)
 	}
 
 	n := dns.rig.Explain("www.example.org")
-	if len(n) != 1 || !hasStateAndReason(n[0], view.Unasked, "all its records are being deleted") {
+	if len(n) != 1 || !hasStateAndReason(n[0], status.Unasked, "all its records are being deleted") {
 		t.Errorf("%+v, want it to say that everything is to be deleted", n)
 	}
 }

@@ -30,13 +30,13 @@ func dependsOnMoreThanObjects(d policy.Decision) bool {
 // allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.
 // Otherwise external-dns may be behind, and nothing shows when it has caught up.
 func (a *adjuster) allDecided(facts claim.Facts) bool {
-	decisions := a.decisionLog.currentReasons().decisions
+	decisions := a.decisionLog.currentReasons().Decisions
 	zoning := a.zones.Zoning()
 	for c := range claim.All(facts) {
 		for _, host := range c.Hosts {
 			undecided := func(v *zones.View) bool {
 				_, isInZone := zoning.ZoneOf(v, host)
-				_, decided := decisions[a.decisionLog.hostHash(v.Name, host)]
+				_, decided := decisions[a.decisionLog.HostHash(v.Name, host)]
 				return isInZone && !decided
 			}
 			hasRecords := len(c.TargetsOf(host))+len(c.Others[host]) > 0
@@ -61,3 +61,6 @@ func (a *adjuster) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 	}
 	return outdated
 }
+
+// EndQuiet makes the next synchronization begin at once.
+func (p *Provider) EndQuiet() { p.synchronization.Invalidate() }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"time"
+	"weak"
 )
 
 // CheckServers checks whether the DNS servers respond, to detect an outage before external-dns's next synchronization. Calls may
@@ -31,3 +32,7 @@ func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Dura
 // EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Labelled implies
 // this; the call is only needed if the response is delayed.
 func (p *Provider) EndSynchronization() { p.synchronization.End() }
+
+// RecordsIdentity returns a comparable value that changes with the last listed records. Unlike the result of LastLabelled, it does not keep
+// them in memory.
+func (p *Provider) RecordsIdentity() any { return weak.Make(p.LastLabelled().records) }

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -102,7 +103,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	}
 
 	names := r.Explain("www.example.org")
-	if len(names) != 2 || !hasStateAndReason(names[1], view.Waiting, "connection refused") {
+	if len(names) != 2 || !hasStateAndReason(names[1], status.Waiting, "connection refused") {
 		t.Errorf("the names are %+v", names)
 	}
 

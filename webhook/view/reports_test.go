@@ -14,7 +14,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status/report"
-	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -195,7 +194,7 @@ func TestAnAnnotationThatHidesSomethingOnPurposeGetsNoWarning(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := startSpokes(t, "spoke-1")[0]
-			s.change = func(c *view.Config) { c.Installation.Prefixes = []string{own} }
+			s.edit = func(c *setup) { c.installation.Prefixes = []string{own} }
 			s.reload()
 			c := &claim.Claim{
 				Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}, IngressClass: "public", Hosts: []string{"www.example.org"},
@@ -220,7 +219,7 @@ func TestAnIngressThatExternalDNSIgnoresIsNotSaidToLackAHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const prefix = "external-dns.kubernetes.io/"
 		s := startSpokes(t, "spoke-1")[0]
-		s.change = func(c *view.Config) { c.Installation.Prefixes = []string{prefix} }
+		s.edit = func(c *setup) { c.installation.Prefixes = []string{prefix} }
 		s.reload()
 		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}
 		s.setObjects([]object{{claim: &claim.Claim{Ref: ref, Annotations: map[string]string{prefix + "controller": "none"}}}})

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -63,7 +64,7 @@ func TestPartsChangeNothing(t *testing.T) {
 						}
 						results[i] += fmt.Sprintf("\n%v", r)
 					}
-					for _, name := range dns.rig.Names(view.Query{}).Names {
+					for _, name := range dns.rig.Names(status.Query{}).Names {
 						results[i] += fmt.Sprintf("\n%s %s: %s, %s", name.View, name.Host, name.State, name.Decision)
 					}
 				}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -138,12 +139,13 @@ func TestAQuestionReadsItsName(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if n := s.rig.Explain("www.example.org")[0]; n.State != view.Waiting || n.Records[0].Values[0] != "198.51.100.7" || cache.refreshes != 1 {
+		n := s.rig.Explain("www.example.org")[0]
+		if n.State != status.Waiting || n.Records[0].Values[0] != "198.51.100.7" || cache.refreshes != 1 {
 			t.Errorf("got %+v after %d reads, want a pending name with its current address after one", n, cache.refreshes)
 		}
 		s.runSeconds(15)
 		s.expect("www", hubAddress, "10.1.0.1")
-		check(t, "state", string(s.rig.Explain("www.example.org")[0].State), string(view.Published))
+		check(t, "state", string(s.rig.Explain("www.example.org")[0].State), string(status.Published))
 	})
 }
 

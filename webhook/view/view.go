@@ -1,5 +1,5 @@
 // Package view publishes the endpoints of external-dns in the zones of each view. It applies the rules, converts endpoints to RRsets and
-// back, checks what a view can store, and explains the state of each name. Package policy/retention decides whether a record stays.
+// back, and checks what a view can store. Package policy/retention decides whether a record stays, and package status describes names.
 package view
 
 import (
@@ -19,7 +19,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -65,8 +64,6 @@ type Config struct {
 	Claims     Claims // nil if no rule needs objects
 	// IngressClasses returns the IngressClasses of the cluster. It is nil if they are unknown.
 	IngressClasses func() []string
-	// Installation, if set, adds causes to the explanations of names. It exists for the webhook of this module.
-	Installation finding.Installation
 	// LastDefaultClass, if set, returns policy.Facts.LastDefaultClass.
 	LastDefaultClass func() string
 	// Changes returns the latest changes of the claims. It is nil if they are unknown.
@@ -169,8 +166,8 @@ func New(c Config) (*Provider, error) {
 	c.MinDeletes = cmp.Or(c.MinDeletes, defaultMinDeletes)
 	p := &Provider{config: c}
 	p.results = newResults(&p.config)
-	seed := maphash.MakeSeed() // one seed for all three, because the type knowledge looks up a name in their maps with one hash
-	p.decisionLog.seed, p.repeats.seed, p.mismatches.seed = seed, seed, seed
+	seed := maphash.MakeSeed() // one seed for all three, because the type Knowledge looks up a name in their maps with one hash
+	p.decisionLog.Seed, p.repeats.seed, p.mismatches.seed = seed, seed, seed
 	p.zones = zones.New(zones.Config{
 		Views: views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {

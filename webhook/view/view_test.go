@@ -20,13 +20,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // rig is a Provider with backends in memory, its log and its metrics.
 type rig struct {
-	*view.Provider
+	*status.Judge
 	backends []*memory.Backend
 	log      *safeBuffer
 	registry *prometheus.Registry
@@ -59,6 +61,8 @@ type setup struct {
 	limits  backend.Limits
 	wrap    func(backend.Backend) backend.Backend
 	change  func(*view.Config)
+
+	installation finding.Installation
 }
 
 // one returns a setup with a single view of example.org, whose rules keep everything.
@@ -93,9 +97,11 @@ func start(t testing.TB, s setup) *rig {
 	if s.change != nil {
 		s.change(&c)
 	}
-	if r.Provider, err = view.New(c); err != nil {
+	p, err := view.New(c)
+	if err != nil {
 		t.Fatal(err)
 	}
+	r.Judge = status.NewJudge(p, s.installation)
 	return r
 }
 

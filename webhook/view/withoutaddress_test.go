@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -56,7 +57,7 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 		dns.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
 		expect("without an address", inside, hub)
 		n := dns.rig.Explain("www.example.org") // one result for each view: public, inside
-		if n[0].State != view.Published || !hasStateAndReason(n[1], view.Held, "no usable address") {
+		if n[0].State != status.Published || !hasStateAndReason(n[1], status.Held, "no usable address") {
 			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
 
@@ -118,7 +119,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		after(24*time.Hour, "created", a, b, c)
 		n := dns.rig.Explain("a.example.org") // one result for each view: public, inside
 		switch {
-		case n[0].State != view.Published:
+		case n[0].State != status.Published:
 			t.Errorf("%+v, want the name published in view public", n)
 		case n[0].Object != "ingressroute/shop/a":
 			t.Errorf("%+v, want the IngressRoute as the object", n)
@@ -137,7 +138,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		}
 
 		after(5*time.Minute, "filtered", a, b)
-		if n := dns.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
+		if n := dns.rig.Explain("c.example.org")[0]; n.State != status.Dropped {
 			t.Errorf("%+v, want the state Dropped", n)
 		}
 
@@ -256,7 +257,7 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 		dns.publishes(t, "the other team is refused", []object{route, other}, wwwAtHub)
 		dns.index.Watch("ingressroute", kindIsUnread, "forbidden")
 		dns.publishes(t, "unreadable", []object{other}, wwwAtHub)
-		if n := dns.rig.Explain("www.example.org")[0]; n.State != view.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
+		if n := dns.rig.Explain("www.example.org")[0]; n.State != status.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
 			t.Errorf("%+v, want the name to be held for the IngressRoute", n)
 		}
 		dns.index.Watch("ingressroute", kindIsRead, "")

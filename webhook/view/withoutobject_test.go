@@ -8,7 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // A listed host is published only in the view of its rule. It does not affect the objects that have the same name in other views, and
@@ -49,7 +49,7 @@ func TestListedHostIsPublishedWithoutObject(t *testing.T) {
 
 				list("WWW.example.org.", "*.home.example.org")
 				expect("without objects", wildcard, www)
-				if n := dns.rig.Explain("www.example.org"); n[0].State != view.Published || n[1].State == view.Held {
+				if n := dns.rig.Explain("www.example.org"); n[0].State != status.Published || n[1].State == status.Held {
 					t.Errorf("%+v, want the name to be published in view public, and not held in view inside", n)
 				}
 				dns.setObjects([]object{ingressFor("", "www.example.org")})

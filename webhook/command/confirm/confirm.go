@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -131,7 +132,7 @@ func (c *command) release(ctx context.Context, store *lease, agreed listing, std
 		current, err := c.list(ctx)
 		left, changed := agreed.remainingIn(current)
 		isDone := err == nil && current.showsChangesOf(waited) && len(left) == 0
-		unstored := slices.DeleteFunc(left, func(n view.Name) bool { return isStored[keyOf(&n)] })
+		unstored := slices.DeleteFunc(left, func(n status.Name) bool { return isStored[keyOf(&n)] })
 		added, addErr := store.addAsManyAsFit(ctx, unstored, agreed.SeenAt)
 		for i := range added {
 			isStored[keyOf(&added[i])], deadline = true, time.Now().Add(c.Timeout)

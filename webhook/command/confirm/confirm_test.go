@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func TestTheCommandWaitsUntilThePodHasALeader(t *testing.T) {
@@ -31,12 +31,12 @@ exit 1`
 }
 
 func TestOnlyTheOwnRecordsOfASharedNameAreListed(t *testing.T) {
-	ofBlue := []view.Record{{Type: "A", Values: []string{"203.0.113.1"}}}
-	ofGreen := []view.Record{{Type: "A", Values: []string{"203.0.113.2"}}}
+	ofBlue := []status.Record{{Type: "A", Values: []string{"203.0.113.1"}}}
+	ofGreen := []status.Record{{Type: "A", Values: []string{"203.0.113.2"}}}
 	var l listing
-	l.Names = []view.Name{{
+	l.Names = []status.Name{{
 		Host: "www.example.org", DeletionBlocked: true, Owner: "blue", Records: ofGreen,
-		Parts: []view.Part{{Cluster: "blue", Away: true, Records: ofBlue}, {Cluster: "green", Records: ofGreen}},
+		Parts: []status.Part{{Cluster: "blue", Away: true, Records: ofBlue}, {Cluster: "green", Records: ofGreen}},
 	}}
 	var out strings.Builder
 	l.print(&out)
@@ -48,13 +48,13 @@ func TestOnlyTheOwnRecordsOfASharedNameAreListed(t *testing.T) {
 
 func TestOnlyNamesWithTheListedGroundsRemain(t *testing.T) {
 	seenAt := time.Unix(100, 0)
-	name := func(host string, since int64, grounds ...string) view.Name {
-		return view.Name{View: "public", Host: host, Grounds: grounds, GroundsSince: time.Unix(since, 0)}
+	name := func(host string, since int64, grounds ...string) status.Name {
+		return status.Name{View: "public", Host: host, Grounds: grounds, GroundsSince: time.Unix(since, 0)}
 	}
-	agreed := listing{SeenAt: seenAt, Waiting: []view.Name{name("blocked-since", 90, "g"), name("filtered", 90, "g")}, Names: []view.Name{
+	agreed := listing{SeenAt: seenAt, Waiting: []status.Name{name("blocked-since", 90, "g"), name("filtered", 90, "g")}, Names: []status.Name{
 		name("same", 90, "g"), name("released", 90, "g"), name("again", 90, "g"), name("dropped", 90, "g"),
 	}}
-	same, changed := agreed.remainingIn(listing{Waiting: []view.Name{name("filtered", 101, "f")}, Names: []view.Name{
+	same, changed := agreed.remainingIn(listing{Waiting: []status.Name{name("filtered", 101, "f")}, Names: []status.Name{
 		name("blocked-since", 90, "g"), name("same", 0, "g"), name("again", 101, "g"), name("dropped", 0, "d"), name("unseen", 90, "g"),
 	}})
 	if len(same) != 2 || same[0].Host != "blocked-since" || same[1].Host != "same" || changed != 2 {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // apiTimeout limits each request to the API server.
@@ -63,7 +63,7 @@ func userOf(ctx context.Context, api *rest.Config) string {
 }
 
 // addAsManyAsFit confirms the first names, and returns them.
-func (l *lease) addAsManyAsFit(ctx context.Context, names []view.Name, seenAt time.Time) (added []view.Name, _ error) {
+func (l *lease) addAsManyAsFit(ctx context.Context, names []status.Name, seenAt time.Time) (added []status.Name, _ error) {
 	for ; len(names) > 0; names = names[:len(names)/2] {
 		if err := l.Add(ctx, l.user, confirmation.Of(names, seenAt)); !errors.Is(err, confirmation.ErrFull) {
 			return names, l.describe(err)

@@ -19,21 +19,22 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/internal/pages"
 	"github.com/spokedns/spokedns/webhook/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // listing is the names that need a confirmation, and the JSON of the command.
 type listing struct {
-	Lease         string      `json:"lease,omitempty"` // see view.Health
-	Names         []view.Name `json:"names"`
-	SecondsBehind float64     `json:"secondsBehind"` // see view.Listing
+	Lease         string        `json:"lease,omitempty"` // see view.Health
+	Names         []status.Name `json:"names"`
+	SecondsBehind float64       `json:"secondsBehind"` // see status.Listing
 
-	Waiting []view.Name `json:"waiting,omitempty"` // their deletion needs no confirmation now, but further deletions could block it
-	SeenAt  time.Time   `json:"seenAt,omitzero"`   // see view.Confirmation
+	Waiting []status.Name `json:"waiting,omitempty"` // their deletion needs no confirmation now, but further deletions could block it
+	SeenAt  time.Time     `json:"seenAt,omitzero"`   // see view.Confirmation
 }
 
 // all returns the names that can be confirmed.
-func (l listing) all() []view.Name { return slices.Concat(l.Names, l.Waiting) }
+func (l listing) all() []status.Name { return slices.Concat(l.Names, l.Waiting) }
 
 // watchDelay is how long a change of an object may take to reach the webhook or external-dns.
 const watchDelay = time.Second
@@ -97,15 +98,16 @@ func (c *command) list(ctx context.Context) (all listing, _ error) {
 
 // listAsJSON returns the listing of the names that match a query.
 func listAsJSON(ctx context.Context, client *pages.Client, query url.Values) ([]byte, error) {
-	all := listing{Names: []view.Name{}}
-	for _, situation := range []view.Situation{view.Delayed, view.Suspicious, view.Taken} { // a delayed name can become suspicious meanwhile
+	all := listing{Names: []status.Name{}}
+	// A delayed name can become suspicious meanwhile.
+	for _, situation := range []status.Situation{status.Delayed, status.Suspicious, status.Taken} {
 		query.Set("situation", string(situation))
 		if err := all.addPages(ctx, client, maps.Clone(query)); err != nil {
 			return nil, err
 		}
 	}
 	needsIt := byName(all.Names)
-	all.Waiting = slices.DeleteFunc(all.Waiting, func(n view.Name) bool { return needsIt[keyOf(&n)] != nil })
+	all.Waiting = slices.DeleteFunc(all.Waiting, func(n status.Name) bool { return needsIt[keyOf(&n)] != nil })
 	return json.Marshal(all)
 }
 
@@ -125,7 +127,7 @@ func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.
 		l.Lease, l.SecondsBehind = names.Health.Lease, max(l.SecondsBehind, names.SecondsBehind)
 		for _, n := range names.Names {
 			l.SeenAt = slices.MaxFunc([]time.Time{l.SeenAt, names.At, n.GroundsSince}, time.Time.Compare)
-			if n.Situation == view.Suspicious || n.DeletionBlocked {
+			if n.Situation == status.Suspicious || n.DeletionBlocked {
 				l.Names = append(l.Names, n)
 			} else if len(n.Grounds) > 0 {
 				l.Waiting = append(l.Waiting, n)
@@ -141,10 +143,10 @@ func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.
 // unknownAge is listing.SecondsBehind if external-dns has not synchronized since the webhook has started or read its configuration.
 const unknownAge = math.MaxFloat64
 
-func keyOf(n *view.Name) view.NameInView { return view.NameInView{View: n.View, Host: n.Host} }
+func keyOf(n *status.Name) view.NameInView { return view.NameInView{View: n.View, Host: n.Host} }
 
-func byName(names []view.Name) map[view.NameInView]*view.Name {
-	found := make(map[view.NameInView]*view.Name, len(names))
+func byName(names []status.Name) map[view.NameInView]*status.Name {
+	found := make(map[view.NameInView]*status.Name, len(names))
 	for i := range names {
 		found[keyOf(&names[i])] = &names[i]
 	}
@@ -153,7 +155,7 @@ func byName(names []view.Name) map[view.NameInView]*view.Name {
 
 // remainingIn returns the names of the listing that a later one still has for the same grounds, and the number of those that now need a
 // confirmation for other grounds.
-func (l listing) remainingIn(later listing) (same []view.Name, changed int) {
+func (l listing) remainingIn(later listing) (same []status.Name, changed int) {
 	agreed := byName(l.all())
 	for i, n := range later.all() {
 		seen := agreed[keyOf(&n)]
@@ -172,10 +174,10 @@ func (l listing) remainingIn(later listing) (same []view.Name, changed int) {
 
 // print writes one table for each effect that a confirmation can have.
 func (l listing) print(w io.Writer) {
-	var ofOtherCluster, deleted, shared, changed, published []view.Name
+	var ofOtherCluster, deleted, shared, changed, published []status.Name
 	for _, n := range l.Names {
 		switch {
-		case n.Situation == view.Taken:
+		case n.Situation == status.Taken:
 			ofOtherCluster = append(ofOtherCluster, n)
 		case n.DeletionBlocked && len(n.Parts) > 1:
 			n.Records = n.OwnPart().Records
@@ -196,7 +198,7 @@ func (l listing) print(w io.Writer) {
 	printTable(w, "These names will be deleted later. If you confirm that, they go after rails.deleteAfter, and nothing blocks it:", l.Waiting)
 }
 
-func printTable(w io.Writer, title string, names []view.Name) {
+func printTable(w io.Writer, title string, names []status.Name) {
 	if len(names) == 0 {
 		return
 	}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // Add appends the rows of a host name: one for each type of record that objects request for it, or that exists. The answers in the rows
 // have their reasons, but no values yet. names has the state of the host in each view, and stopped has the messages about blocked
 // deletions.
-func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopped []string) {
+func (t *Table) Add(host string, claims []*claim.Claim, names []status.Name, stopped []string) {
 	var requesters []*claim.Claim
 	var objects []string
 	for _, c := range claims {
@@ -58,7 +58,7 @@ func requestedTargets(claims []*claim.Claim, host string) map[string][]string {
 }
 
 // addExistingTypes adds an entry without targets for each type of record that exists, but that no object requests.
-func addExistingTypes(targets map[string][]string, names []view.Name) {
+func addExistingTypes(targets map[string][]string, names []status.Name) {
 	for _, n := range names {
 		for _, r := range n.Records {
 			typ := strings.Replace(r.Type, "CNAME", "A", 1) // both share a row
@@ -88,8 +88,8 @@ func typeOf(target string) string {
 }
 
 // explain returns an answer of a view with its reason, but without values.
-func explain(viewName string, names []view.Name, blockedDeletions []string) Answer {
-	i := slices.IndexFunc(names, func(n view.Name) bool { return n.View == viewName })
+func explain(viewName string, names []status.Name, blockedDeletions []string) Answer {
+	i := slices.IndexFunc(names, func(n status.Name) bool { return n.View == viewName })
 	if i < 0 {
 		return Answer{Rule: "in no zone", Why: "in none of its zones"}
 	}
@@ -97,7 +97,7 @@ func explain(viewName string, names []view.Name, blockedDeletions []string) Answ
 	switch {
 	case n.Decision == preview.Excluded:
 		return Answer{Rule: n.Decision, Why: n.Decision + ": " + n.Why}
-	case n.State == view.Published || n.State == view.Dropped:
+	case n.State == status.Published || n.State == status.Dropped:
 		// The short form is the action with which the decision begins, before " by " or a comma.
 		short, _, _ := strings.Cut(n.Decision, " by ")
 		short, _, _ = strings.Cut(short, ",") // as in "keep, no rule matches"

@@ -188,7 +188,7 @@ func (s *session) update(ctx context.Context) (*Table, error) {
 
 // query asks the DNS servers for all known names.
 func (s *session) query(ctx context.Context) (*Table, error) {
-	provider := s.Current().Provider()
+	provider := s.Judge()
 	objects := s.Watcher().Snapshot()
 	t := &Table{}
 	for _, v := range s.Configuration().Views {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/command/demo"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func table(rows ...demo.Row) *demo.Table {
@@ -154,12 +154,12 @@ func TestRows(t *testing.T) {
 		Ref: claim.Ref{Kind: "httproute", Namespace: "default", Name: "a"}, Hosts: []string{"a.example.org"}, Targets: []string{"10.0.0.2"},
 		Gateways: []claim.Gateway{{Namespace: "network", Name: "external"}, {Namespace: "network", Name: "internal"}},
 	}
-	published := view.Name{View: "public", State: view.Published, Decision: "keep by rule 1"}
+	published := status.Name{View: "public", State: status.Published, Decision: "keep by rule 1"}
 
 	for _, c := range []struct {
 		label  string
 		claims []*claim.Claim
-		name   view.Name
+		name   status.Name
 		want   []string
 	}{
 		{
@@ -187,7 +187,7 @@ func TestRows(t *testing.T) {
 		{
 			label:  "no address yet",
 			claims: []*claim.Claim{{Ref: ref, Hosts: []string{"a.example.org"}}},
-			name:   view.Name{View: "public", State: view.Held},
+			name:   status.Name{View: "public", State: status.Held},
 			want: []string{
 				"A ingress : held",
 			},
@@ -195,7 +195,7 @@ func TestRows(t *testing.T) {
 		{
 			label:  "in another zone",
 			claims: []*claim.Claim{both},
-			name:   view.Name{View: "other"},
+			name:   status.Name{View: "other"},
 			want: []string{
 				"A ingress nginx 10.0.0.1: in no zone", "AAAA ingress nginx fd00::1: in no zone",
 			},
@@ -203,15 +203,15 @@ func TestRows(t *testing.T) {
 		{
 			label:  "an existing record that no object requests",
 			claims: nil,
-			name: view.Name{
-				View: "public", State: view.Failed, Why: "too many", Records: []view.Record{{Type: "CNAME"}},
+			name: status.Name{
+				View: "public", State: status.Failed, Why: "too many", Records: []status.Record{{Type: "CNAME"}},
 			},
 			want: []string{"A  : kept"},
 		},
-		{label: "no object and no record", claims: nil, name: view.Name{View: "public", State: view.Unasked}, want: nil},
+		{label: "no object and no record", claims: nil, name: status.Name{View: "public", State: status.Unasked}, want: nil},
 	} {
 		all := &demo.Table{Views: []string{"public"}}
-		all.Add("a.example.org", c.claims, []view.Name{c.name}, []string{"too many"})
+		all.Add("a.example.org", c.claims, []status.Name{c.name}, []string{"too many"})
 		var got []string
 		for _, r := range all.Rows {
 			got = append(got, r.Type+" "+r.Objects+" "+strings.Join(r.Targets, " ")+": "+r.Answers[0].Rule)

@@ -45,7 +45,7 @@ func isOfObject(c *claim.Claim, f finding.Finding) bool {
 
 // checkObjects reports mistakes in the objects that external-dns reads.
 func (d *doctor) checkObjects(r *report) {
-	objects, examiner := d.cluster.Watcher().Snapshot(), d.cluster.Current().Provider().Examiner(d.selection)
+	objects, examiner := d.cluster.Watcher().Snapshot(), d.cluster.Judge().Examiner(d.selection)
 	lines := findingLines{}
 	for _, f := range examiner.AllRemarks(objects) {
 		lines.add(f.Object.String(), f)
@@ -71,7 +71,7 @@ func (z *zone) checkOmitted() {
 		evidence[r.Name] = finding.Reported
 	}
 
-	provider := z.cluster.Current().Provider()
+	provider := z.cluster.Judge()
 	rules, examiner := provider.Rules(), provider.Examiner(z.selection)
 	lines := findingLines{}
 	for c := range claim.All(z.cluster.Watcher().Snapshot()) {

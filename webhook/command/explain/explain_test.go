@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -30,7 +31,7 @@ func startAPIServer(t *testing.T, pods ...string) string {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
 		host := q.PathValue("name")
-		_ = json.NewEncoder(w).Encode(page.Explanation{Host: host, Views: []view.Name{{View: "public", Host: host, State: view.Published}}})
+		_ = json.NewEncoder(w).Encode(page.Explanation{Host: host, Views: []status.Name{{View: "public", Host: host, State: status.Published}}})
 	})
 
 	mux := http.NewServeMux()
@@ -96,7 +97,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 
 // startWebhook starts a webhook that reports stateOf for each name, and returns its --url flag. Its only object is front, which
 // requests the hosts, and another name outside the zones.
-func startWebhook(t *testing.T, front claim.Ref, hosts []string, stateOf func(host string) view.Name) string {
+func startWebhook(t *testing.T, front claim.Ref, hosts []string, stateOf func(host string) status.Name) string {
 	t.Helper()
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
@@ -104,7 +105,7 @@ func startWebhook(t *testing.T, front claim.Ref, hosts []string, stateOf func(ho
 		n.View = "public"
 		n.Host = q.PathValue("name")
 		n.Claims = []claim.Ref{front}
-		_ = json.NewEncoder(w).Encode(page.Explanation{Host: n.Host, Views: []view.Name{n}})
+		_ = json.NewEncoder(w).Encode(page.Explanation{Host: n.Host, Views: []status.Name{n}})
 	})
 	mux.HandleFunc("GET /objects/{kind}/{namespace}/{name}", func(w http.ResponseWriter, q *http.Request) {
 		if q.PathValue("kind") == "ingress" {
@@ -123,8 +124,8 @@ func startWebhook(t *testing.T, front claim.Ref, hosts []string, stateOf func(ho
 func TestExplainWaits(t *testing.T) {
 	front := claim.Ref{Kind: "crd", Namespace: "shop", Name: "front"}
 	hosts := []string{"a.example.org", "b.example.org"}
-	pending := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Waiting, Why: "for external-dns"} })
-	published := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Published} })
+	pending := startWebhook(t, front, hosts, func(string) status.Name { return status.Name{State: status.Waiting, Why: "for external-dns"} })
+	published := startWebhook(t, front, hosts, func(string) status.Name { return status.Name{State: status.Published} })
 
 	for _, subject := range []string{hosts[0], "dnsendpoint/shop/front"} {
 		text, err := explained(t, subject, pending, "--wait=10ms")
@@ -149,9 +150,9 @@ func TestExplainWaits(t *testing.T) {
 		}
 	}
 
-	denied := startWebhook(t, front, hosts, func(host string) view.Name {
+	denied := startWebhook(t, front, hosts, func(host string) status.Name {
 		denial := view.Denial{Object: front, Why: host + " belongs to namespace bank, by ingress/bank/www"}
-		return view.Name{State: view.Published, Denied: []view.Denial{denial}}
+		return status.Name{State: status.Published, Denied: []view.Denial{denial}}
 	})
 	if _, err := explained(t, hosts[0], denied, "--wait=10ms"); err != nil {
 		t.Errorf("%v, want no error because the name is published", err)
@@ -172,7 +173,9 @@ func TestExplainWaits(t *testing.T) {
 		t.Errorf("%v, want an error at once: waiting does not change it", err)
 	}
 
-	excluded := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Dropped, Decision: "drop by rule 1"} })
+	excluded := startWebhook(t, front, hosts, func(string) status.Name {
+		return status.Name{State: status.Dropped, Decision: "drop by rule 1"}
+	})
 	_, err = explained(t, hosts[0], excluded, "--wait=1h")
 	if want := "not published, and waiting does not change that: view public: excluded by rule 1"; err == nil || err.Error() != want {
 		t.Errorf("%v, want at once %q", err, want)
@@ -196,7 +199,7 @@ func TestExplainAcceptsTheNamespaceOfTheObject(t *testing.T) {
 			case strings.HasSuffix(path, "/proxy/objects/ingress/shop/cart"):
 				_ = json.NewEncoder(w).Encode(page.Hosts{Hosts: []string{"cart.example.org"}})
 			case strings.HasSuffix(path, "/proxy/names/cart.example.org"):
-				_ = json.NewEncoder(w).Encode(page.Explanation{Views: []view.Name{{View: "public", State: view.Published}}})
+				_ = json.NewEncoder(w).Encode(page.Explanation{Views: []status.Name{{View: "public", State: status.Published}}})
 			default:
 				list("")
 			}

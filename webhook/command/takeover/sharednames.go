@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -42,8 +42,8 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 			var noEarlierListing *share.Zone
 			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, noEarlierListing, childZones...)}
 			isRequestedHere := func(host string) bool {
-				names := t.Current().Provider().Explain(host)
-				return slices.ContainsFunc(names, func(n view.Name) bool { return n.View == v.Name && requested(n.State) })
+				names := t.Judge().Explain(host)
+				return slices.ContainsFunc(names, func(n status.Name) bool { return n.View == v.Name && requested(n.State) })
 			}
 			s.removals, err = s.zone.Remove(t.fromOwner, isRequestedHere) // only plans the removals
 			if err != nil {
@@ -62,8 +62,8 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 }
 
 // requested reports whether the state of a name means that external-dns requests it.
-func requested(s view.State) bool {
-	return !slices.Contains([]view.State{view.Dropped, view.Foreign, view.Unasked, view.Leaving}, s)
+func requested(s status.State) bool {
+	return !slices.Contains([]status.State{status.Dropped, status.Foreign, status.Unasked, status.Leaving}, s)
 }
 
 // checkStopped returns an error if the other owner has a recent heartbeat in the zone.

@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/internal/owners"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
@@ -91,8 +91,8 @@ func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, inde
 
 // showReleased prints the views that refuse a name now, and may publish it once the other owner's records are deleted.
 func (t *takeover) showReleased(host string, to io.Writer) {
-	for _, n := range t.Current().Provider().Explain(host) {
-		if n.State == view.Refused {
+	for _, n := range t.Judge().Explain(host) {
+		if n.State == status.Refused {
 			fmt.Fprintf(to, "%s %s: may then be PUBLISHED, because an object here requests it in this view\n", n.View, host)
 		}
 	}
@@ -146,16 +146,16 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 
 // isUnrequested reports whether it is certain that no object requests a name in a zone of a view, even one without an address.
 func (t *takeover) isUnrequested(viewName, zone, host string) bool {
-	return slices.ContainsFunc(t.Current().Provider().Explain(host), func(n view.Name) bool {
+	return slices.ContainsFunc(t.Judge().Explain(host), func(n status.Name) bool {
 		isSharedByClusters := len(n.Parts) > 0
 		if n.View != viewName || n.Zone != zone || isSharedByClusters {
 			return false
 		}
-		if n.State == view.Dropped { // a rule excludes the name from this view
+		if n.State == status.Dropped { // a rule excludes the name from this view
 			return true
 		}
 		// Foreign means that the records are unmanaged.
 		requestsHost := func(c *claim.Claim) bool { return c.Requests(host) }
-		return n.State == view.Foreign && !slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), requestsHost)
+		return n.State == status.Foreign && !slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), requestsHost)
 	})
 }

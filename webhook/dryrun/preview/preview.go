@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/dryrun/placeholder"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
@@ -98,29 +98,29 @@ type View struct {
 
 // Name contains what would change at one name.
 type Name struct {
-	Host     string        `json:"host"`
-	Action   Action        `json:"action"`
-	Before   []view.Record `json:"before,omitempty"`
-	After    []view.Record `json:"after,omitempty"`
-	Why      string        `json:"why,omitempty"`
-	Decision string        `json:"decision,omitempty"`
-	Claims   []string      `json:"claims,omitempty"`
-	Owner    string        `json:"owner,omitempty"`
-	Parts    []view.Part   `json:"parts,omitempty"`   // the records of the clusters that share the name
-	Ignored  []string      `json:"ignored,omitempty"` // settings of its objects that have no effect
-	Dropped  []string      `json:"dropped,omitempty"` // objects that the view drops, while it publishes the name for another object
-	Denied   []string      `json:"denied,omitempty"`  // objects that are not allowed to use the name
-	Unknown  []string      `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
+	Host     string          `json:"host"`
+	Action   Action          `json:"action"`
+	Before   []status.Record `json:"before,omitempty"`
+	After    []status.Record `json:"after,omitempty"`
+	Why      string          `json:"why,omitempty"`
+	Decision string          `json:"decision,omitempty"`
+	Claims   []string        `json:"claims,omitempty"`
+	Owner    string          `json:"owner,omitempty"`
+	Parts    []status.Part   `json:"parts,omitempty"`   // the records of the clusters that share the name
+	Ignored  []string        `json:"ignored,omitempty"` // settings of its objects that have no effect
+	Dropped  []string        `json:"dropped,omitempty"` // objects that the view drops, while it publishes the name for another object
+	Denied   []string        `json:"denied,omitempty"`  // objects that are not allowed to use the name
+	Unknown  []string        `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
 
 	InNoView string `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
 
 	Preexisting bool `json:"preexisting,omitempty"` // it is not published as requested, for the same reasons as before the change
 
-	State     view.State `json:"-"` // the state after the synchronization
-	OldObject string     `json:"-"` // the object in the ownership record before the synchronization
-	Object    string     `json:"-"` // the object in the ownership record after the synchronization
-	Conflict  string     `json:"-"` // how its objects contradict each other
-	Notable   bool       `json:"-"` // the name is shown even if it is unchanged
+	State     status.State `json:"-"` // the state after the synchronization
+	OldObject string       `json:"-"` // the object in the ownership record before the synchronization
+	Object    string       `json:"-"` // the object in the ownership record after the synchronization
+	Conflict  string       `json:"-"` // how its objects contradict each other
+	Notable   bool         `json:"-"` // the name is shown even if it is unchanged
 
 	DeletionBlocked bool `json:"-"`
 }
@@ -128,7 +128,7 @@ type Name struct {
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
 // synchronization. unfilled lists the objects, such as ingress/shop/www, whose host names are only filled in when they are applied.
 // others is the number of names that no object requests.
-func Of(names []view.Name, before, after []backend.RRset, format ownername.Format, unfilled []string) (all []Name, others int) {
+func Of(names []status.Name, before, after []backend.RRset, format ownername.Format, unfilled []string) (all []Name, others int) {
 	oldHosts, newHosts := recordsByHost(before, format), recordsByHost(after, format)
 	all = slices.Grow(all, len(names))
 	for _, n := range names {
@@ -145,7 +145,7 @@ func Of(names []view.Name, before, after []backend.RRset, format ownername.Forma
 		case !slices.Equal(old.ownership, current.ownership):
 			name.Action = ChangeOwnership
 			name.Why = strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
-		case n.State == view.Foreign: // no object requests it
+		case n.State == status.Foreign: // no object requests it
 			others++
 			continue
 		}
@@ -158,7 +158,7 @@ func Of(names []view.Name, before, after []backend.RRset, format ownername.Forma
 }
 
 // newName returns a Name with the action that applies if its records do not change.
-func newName(n view.Name, old, current hostRecords) Name {
+func newName(n status.Name, old, current hostRecords) Name {
 	name := Name{
 		Host:      n.Host,
 		Action:    actionOf(n.State),
@@ -205,7 +205,7 @@ func (p *Plan) Sort() {
 
 // hostRecords contains the records of a host name.
 type hostRecords struct {
-	records   []view.Record
+	records   []status.Record
 	ownership []string // its ownership records, and the records of each cluster that shares it
 	object    string   // the object in the ownership records
 }
@@ -222,7 +222,7 @@ func recordsByHost(zone []backend.RRset, format ownername.Format) map[string]hos
 		}
 		if isOwnershipRecord := ownership.Noted(r.Type, r.Values); !isOwnershipRecord {
 			host := names[r.Name]
-			host.records = append(host.records, view.RecordOf(r))
+			host.records = append(host.records, status.RecordOf(r))
 			names[r.Name] = host
 		}
 	}
@@ -239,13 +239,13 @@ func recordsByHost(zone []backend.RRset, format ownername.Format) map[string]hos
 		}
 	}
 	for _, host := range names {
-		slices.SortFunc(host.records, view.Record.Compare)
+		slices.SortFunc(host.records, status.Record.Compare)
 		slices.Sort(host.ownership)
 	}
 	return names
 }
 
-func changeOf(before, after []view.Record) Action {
+func changeOf(before, after []status.Record) Action {
 	switch {
 	case len(before) == 0:
 		return Create
@@ -255,19 +255,19 @@ func changeOf(before, after []view.Record) Action {
 	return Change
 }
 
-func actionOf(s view.State) Action {
+func actionOf(s status.State) Action {
 	switch s {
-	case view.Failed:
+	case status.Failed:
 		return Fail
-	case view.Refused:
+	case status.Refused:
 		return Refuse
-	case view.Held:
+	case status.Held:
 		return Hold
-	case view.LeftAlone:
+	case status.LeftAlone:
 		return LeaveUnowned
-	case view.Waiting, view.Unasked, view.Leaving:
+	case status.Waiting, status.Unasked, status.Leaving:
 		return Wait
-	case view.Dropped:
+	case status.Dropped:
 		return Drop
 	}
 	return Keep

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // zone parses RRsets such as "www A 192.0.2.1".
@@ -35,62 +35,62 @@ const ownedBy = "heritage=external-dns,external-dns/owner="
 func TestActions(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		state         view.State
+		state         status.State
 		before, after []backend.RRset
 		want          preview.Action // "": the name is counted in others
 	}{
-		{name: "created", state: view.Published, after: zone("www A 192.0.2.1"), want: preview.Create},
-		{name: "deleted", state: view.Unasked, before: zone("www A 192.0.2.1"), want: preview.Delete},
+		{name: "created", state: status.Published, after: zone("www A 192.0.2.1"), want: preview.Create},
+		{name: "deleted", state: status.Unasked, before: zone("www A 192.0.2.1"), want: preview.Delete},
 		{
 			name:   "deleted, but the object's host names are unknown",
-			state:  view.Unasked,
+			state:  status.Unasked,
 			before: zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old,external-dns/resource=ingress/shop/www"),
 			want:   preview.Hold,
 		},
 		{
 			name:   "another address",
-			state:  view.Published,
+			state:  status.Published,
 			before: zone("www A 192.0.2.1"),
 			after:  zone("www A 192.0.2.2"),
 			want:   preview.Change,
 		},
 		{
 			name:   "one more address",
-			state:  view.Published,
+			state:  status.Published,
 			before: zone("www A 192.0.2.1"),
 			after:  zone("www A 192.0.2.1", "www AAAA 2001:db8::1"),
 			want:   preview.Change,
 		},
 		{
 			name:   "an alias instead of an address",
-			state:  view.Published,
+			state:  status.Published,
 			before: zone("www A 192.0.2.1"),
 			after:  zone("www CNAME lb.example.net"),
 			want:   preview.Change,
 		},
 		{
 			name:   "another ownership record",
-			state:  view.Published,
+			state:  status.Published,
 			before: zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old"),
 			after:  zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"new"),
 			want:   preview.ChangeOwnership,
 		},
-		{name: "unchanged", state: view.Published, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Keep},
-		{name: "held", state: view.Held, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Hold},
-		{name: "refused", state: view.Refused, want: preview.Refuse},
+		{name: "unchanged", state: status.Published, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Keep},
+		{name: "held", state: status.Held, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Hold},
+		{name: "refused", state: status.Refused, want: preview.Refuse},
 		{
 			name:   "not owned by external-dns",
-			state:  view.LeftAlone,
+			state:  status.LeftAlone,
 			before: zone("www A 192.0.2.1"),
 			after:  zone("www A 192.0.2.1"),
 			want:   preview.LeaveUnowned,
 		},
-		{name: "failed", state: view.Failed, want: preview.Fail},
-		{name: "dropped", state: view.Dropped, want: preview.Drop},
-		{name: "no address yet", state: view.Unasked, want: preview.Wait},
+		{name: "failed", state: status.Failed, want: preview.Fail},
+		{name: "dropped", state: status.Dropped, want: preview.Drop},
+		{name: "no address yet", state: status.Unasked, want: preview.Wait},
 		{
 			name:   "not requested by any object",
-			state:  view.Foreign,
+			state:  status.Foreign,
 			before: zone("www A 192.0.2.1"),
 			after:  zone("www A 192.0.2.1"),
 			want:   "",
@@ -98,7 +98,7 @@ func TestActions(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withUnknownHosts := []string{"ingress/shop/www"}
-			states := []view.Name{{Host: "www.example.org", State: c.state}}
+			states := []status.Name{{Host: "www.example.org", State: c.state}}
 			names, others := preview.Of(states, c.before, c.after, ownername.Format{}, withUnknownHosts)
 			if c.want == "" {
 				if len(names) != 0 || others != 1 {
@@ -116,7 +116,7 @@ func TestActions(t *testing.T) {
 func TestMarkdownIsEscaped(t *testing.T) {
 	p := preview.Plan{Views: []preview.View{{Name: "public", Zones: []string{"example.org"}, Names: []preview.Name{{
 		Host: "_x.example.org", Action: preview.Create, Decision: "keep",
-		After: []view.Record{{Type: "TXT", Values: []string{"a|b <script> [c](d) `e`"}}},
+		After: []status.Record{{Type: "TXT", Values: []string{"a|b <script> [c](d) `e`"}}},
 	}}}}}
 	var out bytes.Buffer
 	if err := p.Write(&out, "markdown", withUnchanged); err != nil {

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
-func sameRecord(a, b view.Record) bool {
+func sameRecord(a, b status.Record) bool {
 	return sameValues(a, b) && a.TTL == b.TTL && maps.Equal(a.Properties, b.Properties)
 }
 
-func sameValues(a, b view.Record) bool {
+func sameValues(a, b status.Record) bool {
 	return a.Type == b.Type && a.SetID == b.SetID && slices.Equal(a.Values, b.Values)
 }
 
@@ -36,7 +36,7 @@ func (n *Name) change() string {
 
 // changedSettings describes records that keep their values, such as "203.0.113.10 (blue), aws/weight 100 → 0". Consecutive records with the
 // same differences are listed together.
-func changedSettings(before, after []view.Record) string {
+func changedSettings(before, after []status.Record) string {
 	var groups, group []string
 	for i, r := range after {
 		changes := differences(before[i], r)
@@ -51,7 +51,7 @@ func changedSettings(before, after []view.Record) string {
 }
 
 // differences returns the old and the new value of the TTL and of each property, if they differ.
-func differences(before, after view.Record) (all []string) {
+func differences(before, after status.Record) (all []string) {
 	if before.TTL != after.TTL {
 		all = append(all, "TTL "+ttl(before)+" → "+ttl(after))
 	}
@@ -68,7 +68,7 @@ func differences(before, after view.Record) (all []string) {
 }
 
 // ttl describes the TTL of a record. With 0, the DNS service chooses it.
-func ttl(r view.Record) string {
+func ttl(r status.Record) string {
 	if r.TTL == 0 {
 		return "not set"
 	}
@@ -76,7 +76,7 @@ func ttl(r view.Record) string {
 }
 
 // property describes the value of a property. It quotes values that are empty, or have spaces or control characters.
-func property(r view.Record, name string) string {
+func property(r status.Record, name string) string {
 	value, isSet := r.Properties[name]
 	switch {
 	case !isSet:
@@ -88,7 +88,7 @@ func property(r view.Record, name string) string {
 }
 
 // values returns, for example, "203.0.113.10, 2001:db8::10".
-func values(records []view.Record) string {
+func values(records []status.Record) string {
 	var parts []string
 	for _, r := range records {
 		parts = append(parts, describe(r, slices.Sorted(maps.Keys(r.Properties))))
@@ -97,7 +97,7 @@ func values(records []view.Record) string {
 }
 
 // describe returns, for example, "CNAME lb.example.net (blue, aws/weight=100)" with the named properties. IP addresses have no type.
-func describe(r view.Record, properties []string) string {
+func describe(r status.Record, properties []string) string {
 	text := shorten(strings.Join(r.Values, ", "), maxValues)
 	hasIPAddresses := (r.Type == "A" || r.Type == "AAAA") && r.Properties[backend.AttrAlias] != "true"
 	if !hasIPAddresses {

@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/dryrun/placeholder"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // sets parses A records of one name, such as "blue 10.1.1.1 weight=1; green 10.1.1.2".
@@ -54,7 +54,7 @@ func TestPropertiesAreComparedAndShown(t *testing.T) {
 		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=2", format: "text", want: "A lb.test (a), x 1 → 2"},
 		{before: "a 10.1.1.1", after: "b " + unknown, format: "text", want: "10.1.1.1 (a) → unknown (b)"},
 	} {
-		states := []view.Name{{Host: "www.example.org", State: view.Published}}
+		states := []status.Name{{Host: "www.example.org", State: status.Published}}
 		names, _ := preview.Of(states, sets(c.before), sets(c.after), ownername.Format{}, nil)
 		p := preview.Plan{Views: []preview.View{{Names: names}}, Placeholders: placeholders}
 		const realZones = true
@@ -77,7 +77,7 @@ func TestAnotherObjectIsAChangeWithEveryAffix(t *testing.T) {
 				{Key: backend.Key{Name: format.Name(host, "A"), Type: "TXT"}, Values: []string{value}},
 			}
 		}
-		names, _ := preview.Of([]view.Name{{Host: host, State: view.Published}}, zone("ingress/a/old"), zone("ingress/a/new"), format, nil)
+		names, _ := preview.Of([]status.Name{{Host: host, State: status.Published}}, zone("ingress/a/old"), zone("ingress/a/new"), format, nil)
 		if names[0].Action != preview.ChangeOwnership || names[0].OldObject != "ingress/a/old" {
 			t.Errorf("%+v: got %+v", affix, names[0])
 		}

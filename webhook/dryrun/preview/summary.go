@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // Count returns the number of names with this action, in all views.
@@ -94,15 +94,15 @@ func (a Action) text() string {
 	case Fail:
 		return "would fail"
 	case Refuse:
-		return view.Refused.Text()
+		return status.Refused.Text()
 	case Hold:
-		return view.Held.Text()
+		return status.Held.Text()
 	case LeaveUnowned:
-		return view.LeftAlone.Text()
+		return status.LeftAlone.Text()
 	case Wait:
-		return view.Waiting.Text()
+		return status.Waiting.Text()
 	case Drop:
-		return view.Dropped.Text()
+		return status.Dropped.Text()
 	case Keep:
 		return "unchanged"
 	}

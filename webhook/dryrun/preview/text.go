@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 const (
@@ -159,7 +159,7 @@ func (n *Name) reason() string {
 // mainReason returns what the rules have decided, or why something else happens.
 func (n *Name) mainReason() string {
 	if !n.Action.followsDecision() {
-		return strings.TrimPrefix(n.Why, string(view.Held)+": ") // the line already shows the action
+		return strings.TrimPrefix(n.Why, string(status.Held)+": ") // the line already shows the action
 	}
 	if n.Decision != "" && n.Why != "" {
 		return n.Decision + "; " + n.Why

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func output(t *testing.T, p *preview.Plan, format string, all bool) string {
@@ -47,7 +47,7 @@ func TestDroppedNamesAreCounted(t *testing.T) {
 
 func TestOnlyChangedSplitNamesOfAClusterGetANote(t *testing.T) {
 	for action, want := range map[preview.Action]int{preview.Create: 1, preview.Change: 1, preview.ChangeOwnership: 0, preview.Keep: 0} {
-		v := &preview.View{Names: []preview.Name{{Action: action, Dropped: []string{"ingress/a/b"}, After: []view.Record{{Type: "A"}}}}}
+		v := &preview.View{Names: []preview.Name{{Action: action, Dropped: []string{"ingress/a/b"}, After: []status.Record{{Type: "A"}}}}}
 		if notes := new(preview.Plan).PublishedDespiteDrop(v); len(notes) != want {
 			t.Errorf("%s: got %q, want %d notes", action, notes, want)
 		}
@@ -58,8 +58,8 @@ func TestOnlyChangedSplitNamesOfAClusterGetANote(t *testing.T) {
 func planQuoting(text string) *preview.Plan {
 	list := []string{text}
 	return &preview.Plan{Notes: list, Warnings: list, Errors: list, Views: []preview.View{{Zones: list, Names: []preview.Name{
-		{Host: text, Action: preview.Create, Why: text, After: []view.Record{{Type: "TXT", Values: list}}},
-		{Host: "www", Action: preview.Create, Decision: "keep", After: []view.Record{{Type: "A", Values: []string{"10.0.0.1"}}}},
+		{Host: text, Action: preview.Create, Why: text, After: []status.Record{{Type: "TXT", Values: list}}},
+		{Host: "www", Action: preview.Create, Decision: "keep", After: []status.Record{{Type: "A", Values: []string{"10.0.0.1"}}}},
 	}}}}
 }
 

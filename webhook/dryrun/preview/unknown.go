@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // Manifests often lack addresses that only a cluster assigns, such as that of a load balancer. The plan is made with a placeholder for
@@ -59,29 +59,29 @@ func (p *Plan) keepExistingAddresses(n *Name) bool {
 	}
 
 	for i := range old {
-		sameSet := slices.IndexFunc(planned, func(r view.Record) bool { return r.SetID == old[i].SetID })
+		sameSet := slices.IndexFunc(planned, func(r status.Record) bool { return r.SetID == old[i].SetID })
 		if sameSet < 0 {
 			return false
 		}
 		old[i] = withSettingsOf(planned[sameSet], old[i])
 	}
 	n.After = append(slices.DeleteFunc(n.After, isAddress), old...)
-	slices.SortFunc(n.After, view.Record.Compare)
+	slices.SortFunc(n.After, status.Record.Compare)
 	return true
 }
 
 // addressRecords returns a copy of the A, AAAA and CNAME records.
-func addressRecords(records []view.Record) []view.Record {
-	return slices.DeleteFunc(slices.Clone(records), func(r view.Record) bool { return !isAddress(r) })
+func addressRecords(records []status.Record) []status.Record {
+	return slices.DeleteFunc(slices.Clone(records), func(r status.Record) bool { return !isAddress(r) })
 }
 
-func hasValue(records []view.Record, matches func(value string) bool) bool {
-	return slices.ContainsFunc(records, func(r view.Record) bool { return slices.ContainsFunc(r.Values, matches) })
+func hasValue(records []status.Record, matches func(value string) bool) bool {
+	return slices.ContainsFunc(records, func(r status.Record) bool { return slices.ContainsFunc(r.Values, matches) })
 }
 
 // withSettingsOf returns an existing record with the TTL and the properties of a planned one. It keeps the properties of an alias, because
 // they follow from the unknown address.
-func withSettingsOf(planned, existing view.Record) view.Record {
+func withSettingsOf(planned, existing status.Record) status.Record {
 	properties := map[string]string{}
 	for name, value := range existing.Properties {
 		if isAliasProperty(name) {
@@ -100,7 +100,7 @@ func isAliasProperty(name string) bool {
 }
 
 // described returns records with descriptions instead of placeholders.
-func (p *Plan) described(records []view.Record) []view.Record {
+func (p *Plan) described(records []status.Record) []status.Record {
 	return withValues(records, func(values []string) []string {
 		values = slices.Clone(values)
 		for i, value := range values {
@@ -112,7 +112,7 @@ func (p *Plan) described(records []view.Record) []view.Record {
 	})
 }
 
-func withValues(records []view.Record, replace func([]string) []string) []view.Record {
+func withValues(records []status.Record, replace func([]string) []string) []status.Record {
 	records = slices.Clone(records)
 	for i := range records {
 		records[i].Values = replace(records[i].Values)
@@ -125,7 +125,7 @@ func withValues(records []view.Record, replace func([]string) []string) []view.R
 func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 	replace := p.described
 	if forPrograms {
-		replace = func(records []view.Record) []view.Record { return withValues(records, p.Placeholders.Assumed) }
+		replace = func(records []status.Record) []status.Record { return withValues(records, p.Placeholders.Assumed) }
 	}
 	out := *p
 	out.Views = slices.Clone(p.Views)
@@ -141,7 +141,7 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 }
 
 // replacePlaceholders lists the unknown addresses of a name in n.Unknown, and replaces their placeholders in its records and its reason.
-func (p *Plan) replacePlaceholders(n *Name, replace func([]view.Record) []view.Record) {
+func (p *Plan) replacePlaceholders(n *Name, replace func([]status.Record) []status.Record) {
 	for _, r := range n.After {
 		for _, value := range r.Values {
 			if unknown, isPlaceholder := p.Placeholders.Lookup(value); isPlaceholder {
@@ -163,7 +163,7 @@ func (p *Plan) replacePlaceholders(n *Name, replace func([]view.Record) []view.R
 
 // isDroppedForUnknownAddress reports whether a name is not published because of an unknown address.
 func (p *Plan) isDroppedForUnknownAddress(n *Name) bool {
-	if n.State != view.Dropped {
+	if n.State != status.Dropped {
 		return false
 	}
 	reasonHasPlaceholder := p.Placeholders.Describe(n.Why) != n.Why

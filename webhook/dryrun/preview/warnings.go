@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim/privateip"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // maxDroppedNotes limits the notes of PublishedDespiteDrop for each view.
@@ -39,7 +39,7 @@ func (p *Plan) PrivateAddresses(v *View, advice string) (warnings, notes []strin
 		n := &v.Names[i]
 		address := firstPrivate(n.After)
 		switch _, isAssumed := p.Placeholders.Lookup(address); {
-		case n.State != view.Published || address == "":
+		case n.State != status.Published || address == "":
 		case isAssumed:
 			assumed = append(assumed, n.Host)
 		default:
@@ -60,7 +60,7 @@ func (p *Plan) PrivateAddresses(v *View, advice string) (warnings, notes []strin
 }
 
 // firstPrivate returns the first private address in some records, or "".
-func firstPrivate(records []view.Record) string {
+func firstPrivate(records []status.Record) string {
 	for _, r := range addressRecords(records) {
 		for _, value := range r.Values {
 			if address, err := netip.ParseAddr(value); err == nil && privateip.Is(address) {
@@ -138,6 +138,6 @@ func (v *View) makesPublic(n *Name) bool {
 	return n.Action == Create || getsFirstAddress
 }
 
-func hasAddress(records []view.Record) bool { return slices.ContainsFunc(records, isAddress) }
+func hasAddress(records []status.Record) bool { return slices.ContainsFunc(records, isAddress) }
 
-func isAddress(r view.Record) bool { return r.Type == "A" || r.Type == "AAAA" || r.Type == "CNAME" }
+func isAddress(r status.Record) bool { return r.Type == "A" || r.Type == "AAAA" || r.Type == "CNAME" }

@@ -10,23 +10,24 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Source is a page.Source with fixed data.
 type Source struct {
 	Now    time.Time
-	Known  []view.Name // sorted by host
-	Is     view.Health // the result of Health
-	Served []string    // the result of Zones
+	Known  []status.Name // sorted by host
+	Is     view.Health   // the result of Health
+	Served []string      // the result of Zones
 }
 
 var _ page.Source = (*Source)(nil)
 
 // Names implements page.Source. All names are on one page.
-func (s *Source) Names(q view.Query) view.Listing {
-	l := view.Listing{At: s.Now, Names: []view.Name{}}
-	var matching, others []view.Name
+func (s *Source) Names(q status.Query) status.Listing {
+	l := status.Listing{At: s.Now, Names: []status.Name{}}
+	var matching, others []status.Name
 	found := map[string]bool{}
 	for _, n := range s.Known {
 		isOfOtherView := q.View != "" && n.View != q.View
@@ -41,7 +42,7 @@ func (s *Source) Names(q view.Query) view.Listing {
 			others = append(others, n)
 		}
 	}
-	l.InOtherViews = slices.DeleteFunc(others, func(n view.Name) bool { return !found[n.Host] })
+	l.InOtherViews = slices.DeleteFunc(others, func(n status.Name) bool { return !found[n.Host] })
 	l.Found, l.Hosts.Found = len(l.Names), len(found)
 	l.States, l.Hosts.States = countByState(matching)
 	l.All, l.Hosts.All = countByState(s.Known)
@@ -49,9 +50,9 @@ func (s *Source) Names(q view.Query) view.Listing {
 }
 
 // countByState counts names that are sorted by host.
-func countByState(all []view.Name) (names, hosts map[view.State]int) {
-	names, hosts = map[view.State]int{}, map[view.State]int{}
-	lastHost := map[view.State]string{}
+func countByState(all []status.Name) (names, hosts map[status.State]int) {
+	names, hosts = map[status.State]int{}, map[status.State]int{}
+	lastHost := map[status.State]string{}
 	for _, n := range all {
 		names[n.State]++
 		if lastHost[n.State] != n.Host {
@@ -63,12 +64,12 @@ func countByState(all []view.Name) (names, hosts map[view.State]int) {
 }
 
 // Explain implements page.Source.
-func (s *Source) Explain(host string) []view.Name {
-	return slices.DeleteFunc(slices.Clone(s.Known), func(n view.Name) bool { return n.Host != host })
+func (s *Source) Explain(host string) []status.Name {
+	return slices.DeleteFunc(slices.Clone(s.Known), func(n status.Name) bool { return n.Host != host })
 }
 
 // Ask implements page.Source. It does nothing, because Known contains the answers.
-func (s *Source) Ask(context.Context, []view.Name) {}
+func (s *Source) Ask(context.Context, []status.Name) {}
 
 // Health implements page.Source.
 func (s *Source) Health() view.Health { return s.Is }
@@ -84,7 +85,7 @@ func (s *Source) WriteZones(w io.Writer) error {
 
 // All returns the page of all names.
 func (s *Source) All() page.All {
-	return page.All{Now: s.Now, Version: "v1.5.0", Names: page.Names{Health: s.Is, Listing: s.Names(view.Query{})}, Zones: s.Served}
+	return page.All{Now: s.Now, Version: "v1.5.0", Names: page.Names{Health: s.Is, Listing: s.Names(status.Query{})}, Zones: s.Served}
 }
 
 // One returns the page of a name.
@@ -99,12 +100,12 @@ const Host = "www.example.org"
 // Site returns a Source with some problems: a server is unreachable, and there are names in all states.
 func Site(now time.Time) *Source {
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
-	a := func(values ...string) []view.Record { return []view.Record{{Type: "A", TTL: 60, Values: values}} }
+	a := func(values ...string) []status.Record { return []status.Record{{Type: "A", TTL: 60, Values: values}} }
 	ingress := func(namespace, name string) []claim.Ref {
 		return []claim.Ref{{Kind: "ingress", Namespace: namespace, Name: name}}
 	}
-	internal := func(host, address string) view.Name {
-		return view.Name{View: "internal", Host: host, Zone: "example.org", State: view.Published, Records: a(address)}
+	internal := func(host, address string) status.Name {
+		return status.Name{View: "internal", Host: host, Zone: "example.org", State: status.Published, Records: a(address)}
 	}
 	const firewall = "203.0.113.10"
 	rewrite := "rewrite to firewall by rule 2 (everything)"
@@ -128,56 +129,57 @@ func Site(now time.Time) *Source {
 				`If the deletion is intended, run ` + "`spokedns confirm`"},
 			Notes: []string{"view public: external-dns does not update 1 name, because it has no ownership record"},
 		},
-		Known: []view.Name{
+		Known: []status.Name{
 			{
-				View: "public", Host: "admin.example.org", Zone: "example.org", State: view.Dropped,
+				View: "public", Host: "admin.example.org", Zone: "example.org", State: status.Dropped,
 				Claims: ingress("ops", "admin"), Decision: "drop by rule 1",
 			},
 			{
-				View: "internal", Host: "admin.example.org", Zone: "example.org", State: view.Published,
+				View: "internal", Host: "admin.example.org", Zone: "example.org", State: status.Published,
 				Records: a("10.20.0.7"), Claims: ingress("ops", "admin"),
 			},
-			{View: "public", Host: "api.example.org", Zone: "example.org", State: view.Refused, Why: "A: \"10.0.0.300\" is no address"},
+			{View: "public", Host: "api.example.org", Zone: "example.org", State: status.Refused, Why: "A: \"10.0.0.300\" is no address"},
 			internal("api.example.org", "10.20.0.8"),
 			{
-				View: "public", Host: "mail.example.org", Zone: "example.org", State: view.LeftAlone,
+				View: "public", Host: "mail.example.org", Zone: "example.org", State: status.LeftAlone,
 				Why:     "the record has no ownership record, and external-dns does not request the name, so it is not changed",
 				Records: a("198.51.100.25"),
 			},
 			{
-				View: "public", Host: "new.example.org", Zone: "example.org", State: view.Waiting,
+				View: "public", Host: "new.example.org", Zone: "example.org", State: status.Waiting,
 				Why: "external-dns creates the record in its next synchronization",
 			},
-			{View: "internal", Host: "new.example.org", Zone: "example.org", State: view.Waiting},
+			{View: "internal", Host: "new.example.org", Zone: "example.org", State: status.Waiting},
 			{
-				View: "public", Host: "old.example.org", Zone: "example.org", State: view.Failed,
+				View: "public", Host: "old.example.org", Zone: "example.org", State: status.Failed,
 				Why: "refused to delete 24 records in view public, zone example.org", Records: a(firewall),
 			},
 			internal("old.example.org", "10.20.0.9"),
 			{
-				View: "public", Host: "shop.example.org", Zone: "example.org", State: view.Held,
+				View: "public", Host: "shop.example.org", Zone: "example.org", State: status.Held,
 				Why: "held: the class of gateway infra/public is not known", Records: a(firewall),
 			},
 			internal("shop.example.org", "10.20.0.5"),
 			{
-				View: "public", Host: Host, Zone: "example.org", State: view.Published, Since: ago(26 * time.Hour), Decision: rewrite, Rule: 2,
+				View: "public", Host: Host, Zone: "example.org", State: status.Published, Since: ago(26 * time.Hour), Decision: rewrite, Rule: 2,
 				RuleText: "name: everything\naction: rewrite\ntarget: firewall\nttl: 1m",
 				Claims:   append(ingress("shop", "front"), ingress("shop", "front-v2")...),
 				Records:  a(firewall), Owner: "spoke-1", Object: "ingress/shop/front",
-				Answers: []view.Answer{
+				Answers: []status.Answer{
 					{Server: "192.0.2.53:53", Records: a(firewall)},
 					{Server: "192.0.2.54:53", Problem: "connect to 192.0.2.54:53: connection refused"},
 				},
-				History: []view.Change{
+				History: []status.Change{
 					change(ago(19*time.Minute), "update", []string{"203.0.113.9"}, []string{firewall}, rewrite),
 					change(ago(26*time.Hour), "create", nil, []string{"203.0.113.9"}, rewrite),
 				},
 			},
 			{
-				View: "internal", Host: Host, Zone: "example.org", State: view.Published, Since: ago(26 * time.Hour), Decision: "keep, no rule matches",
-				Claims:  ingress("shop", "front"),
-				Records: a("10.20.0.4", "10.21.0.4"), Owner: "spoke-1", Object: "ingress/shop/front",
-				Parts: []view.Part{
+				View: "internal", Host: Host, Zone: "example.org", State: status.Published, Since: ago(26 * time.Hour),
+				Decision: "keep, no rule matches",
+				Claims:   ingress("shop", "front"),
+				Records:  a("10.20.0.4", "10.21.0.4"), Owner: "spoke-1", Object: "ingress/shop/front",
+				Parts: []status.Part{
 					{Cluster: "blue", Answered: true, Records: a("10.21.0.4")},
 					{Cluster: "spoke-1", Answered: true, Records: a("10.20.0.4")},
 					{Cluster: "red", Away: true, Records: a("10.22.0.4")},
@@ -187,6 +189,6 @@ func Site(now time.Time) *Source {
 	}
 }
 
-func change(at time.Time, op string, old, now []string, why string) view.Change {
-	return view.Change{Time: at, Op: op, Type: "A", Old: old, New: now, Why: why, By: "spoke-1"}
+func change(at time.Time, op string, old, now []string, why string) status.Change {
+	return status.Change{Time: at, Op: op, Type: "A", Old: old, New: now, Why: why, By: "spoke-1"}
 }

@@ -15,6 +15,7 @@ import (
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -22,7 +23,7 @@ import (
 type Name = view.Confirmation
 
 // Of returns the confirmations for all grounds of listed names.
-func Of(listed []view.Name, seenAt time.Time) (names []Name) {
+func Of(listed []status.Name, seenAt time.Time) (names []Name) {
 	for i := range listed {
 		names = appendGrounds(names, Name{View: listed[i].View, Host: listed[i].Host, SeenAt: seenAt}, listed[i].Grounds)
 	}

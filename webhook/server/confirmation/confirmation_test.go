@@ -13,7 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func newStore() (*confirmation.Store, coordinationclient.LeaseInterface) {
@@ -79,7 +79,7 @@ func TestTheGroundsOfNamesAreStored(t *testing.T) {
 	lease := statelease.Lease{Leases: leases, Name: "webhook", Slot: statelease.Confirmations}
 	must(t, lease.Write(ctx, `[{"by":"first","at":"2026-01-01T00:00:00Z","hosts":{"public":["old.example.org"]}}]`))
 	seenAt := time.Date(2030, 1, 1, 0, 0, 0, 1, time.FixedZone("", 3600))
-	added := confirmation.Of([]view.Name{
+	added := confirmation.Of([]status.Name{
 		{View: "public", Host: "a.example.org", Grounds: []string{"d", "edit-1"}},
 		{View: "public", Host: "b.example.org", Grounds: []string{"g"}},
 	}, seenAt)

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // ReportedStates returns the states of names that doctor reports, with examples.
-func ReportedStates() []view.State {
-	return []view.State{view.Failed, view.Refused, view.Held, view.LeftAlone, view.Waiting, view.Leaving}
+func ReportedStates() []status.State {
+	return []status.State{status.Failed, status.Refused, status.Held, status.LeftAlone, status.Waiting, status.Leaving}
 }
 
 func (s *State) checkConfiguration() (all []Result) {
@@ -59,7 +60,7 @@ func isUnavailable(z view.ZoneHealth) bool { return z.Error != "" || z.Waits != 
 // hasUnexplainedWait reports whether names are pending, although no other check gives a reason for that.
 func (s *State) hasUnexplainedWait() bool {
 	isStopped := s.DryRun || !s.hasSynchronized() || s.cannotList() || slices.ContainsFunc(s.Zones, isUnavailable)
-	return s.Counts[view.Waiting] > 0 && !isStopped
+	return s.Counts[status.Waiting] > 0 && !isStopped
 }
 
 // checkNames returns lines about blocked deletions and about names with problems. One last line counts the names in all other
@@ -70,10 +71,10 @@ func (s *State) checkNames() (all []Result) {
 		all = append(all, Result{Status: Failed, Check: "names", Message: why, Fix: "see " + runbook("SpokednsDeletionsRefused")})
 	}
 	var counts []string
-	for _, state := range view.States() {
+	for _, state := range status.States() {
 		examples := s.examplesOf(state)
 		all = append(all, examples...)
-		if len(examples) == 0 && s.Counts[state] > 0 && state != view.Unasked {
+		if len(examples) == 0 && s.Counts[state] > 0 && state != status.Unasked {
 			counts = append(counts, fmt.Sprint(s.Counts[state], " ", state.Text()))
 		}
 	}
@@ -84,19 +85,19 @@ func (s *State) checkNames() (all []Result) {
 }
 
 // isProblem reports whether one of the Examples needs a line.
-func (s *State) isProblem(n *view.Name) bool {
+func (s *State) isProblem(n *status.Name) bool {
 	switch n.State {
-	case view.Waiting:
+	case status.Waiting:
 		return s.hasUnexplainedWait()
-	case view.Leaving:
+	case status.Leaving:
 		return len(n.Claims) > 0 && !s.DryRun // an object still requests it
 	}
 	return slices.Contains(ReportedStates(), n.State) // its state may have changed since it was listed
 }
 
 // examplesOf returns the lines about the names in a state.
-func (s *State) examplesOf(state view.State) []Result {
-	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
+func (s *State) examplesOf(state status.State) []Result {
+	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n status.Name) bool { return n.State != state || !s.isProblem(&n) })
 	count := max(s.Counts[state], len(names)) // the counts can be a little older
 	return linesAbout(names, func(int) string { return fmt.Sprintf(" (%d in this state)", count) })
 }
@@ -121,13 +122,13 @@ const maxReasons = 8
 
 // linesAbout returns one line for each distinct reason, with the first name that has it. countNote gets the number of hosts with that
 // reason, and its result follows the state.
-func linesAbout(names []view.Name, countNote func(hosts int) string) (all []Result) {
-	whyOf := func(n *view.Name) string { // the message already has the state
+func linesAbout(names []status.Name, countNote func(hosts int) string) (all []Result) {
+	whyOf := func(n *status.Name) string { // the message already has the state
 		return strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ")
 	}
-	generalWhy := func(n *view.Name) string { return withoutNames(whyOf(n), n) } // the same for "a.org is paused" and "b.org is paused"
+	generalWhy := func(n *status.Name) string { return withoutNames(whyOf(n), n) } // the same for "a.org is paused" and "b.org is paused"
 
-	var examples []*view.Name
+	var examples []*status.Name
 	hosts := map[string]map[string]bool{} // by generalWhy
 	for i := range names {
 		n := &names[i]
@@ -147,7 +148,7 @@ func linesAbout(names []view.Name, countNote func(hosts int) string) (all []Resu
 }
 
 // resultForName returns the line for a name with a problem. Only a failed name is the installation's fault, so others get a warning.
-func resultForName(n *view.Name, message string) Result {
+func resultForName(n *status.Name, message string) Result {
 	line := Result{
 		Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: message,
 		Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
@@ -155,14 +156,14 @@ func resultForName(n *view.Name, message string) Result {
 	if strings.Contains(n.Host, "/") { // explain would take it for an object
 		line.Fix = "correct the name in its object"
 	}
-	if n.State == view.Failed {
+	if n.State == status.Failed {
 		line.Status = Failed
 	}
 	return line
 }
 
 // withoutNames returns a reason without the names of the host and of its objects.
-func withoutNames(why string, n *view.Name) string {
+func withoutNames(why string, n *status.Name) string {
 	for _, object := range n.Claims {
 		why = strings.ReplaceAll(why, object.String(), "")
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -56,10 +57,10 @@ type State struct {
 	NotReady    string // why the webhook is not ready
 	Health      view.Health
 	Zones       []view.ZoneHealth
-	Counts      map[view.State]int
-	Examples    []view.Name // some names in each of ReportedStates
-	Doubtful    []view.Name // see view.Provider.Doubtful
-	Misspelled  []string    // see Report.Misspelled
+	Counts      map[status.State]int
+	Examples    []status.Name // some names in each of ReportedStates
+	Doubtful    []status.Name // see view.Provider.Doubtful
+	Misspelled  []string      // see Report.Misspelled
 }
 
 // Judge returns the results of all checks.
@@ -69,7 +70,7 @@ func Judge(s *State) Report {
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
 	checks = slices.Concat(checks, s.checkDoubtful(), s.checkProblems(checks), s.checkAlerts())
-	awaitsSite := s.HasNewSite && s.Counts[view.Held] > 0
+	awaitsSite := s.HasNewSite && s.Counts[status.Held] > 0
 	isSettling := !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait() || awaitsSite
 	return Report{Checks: checks, Settling: isSettling, Misspelled: s.Misspelled}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -18,15 +19,15 @@ func healthy() *State {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	then := now.Add(-2 * time.Second)
 	return &State{
-		Now: now, LastRequest: now, LastListing: then, Counts: map[view.State]int{view.Published: 3},
+		Now: now, LastRequest: now, LastListing: then, Counts: map[status.State]int{status.Published: 3},
 		Health: view.Health{Calls: []view.Call{{Name: "adjust", At: then, Status: 200}}},
 		Zones:  []view.ZoneHealth{{View: "public", Zone: "example.org"}},
 	}
 }
 
-func (s *State) addName(host string, state view.State, why string) {
+func (s *State) addName(host string, state status.State, why string) {
 	s.Counts[state]++
-	s.Examples = append(s.Examples, view.Name{Host: host, State: state, Why: why})
+	s.Examples = append(s.Examples, status.Name{Host: host, State: state, Why: why})
 }
 
 func (s *State) addFailure(call string, ago time.Duration) {
@@ -62,7 +63,7 @@ func TestJudge(t *testing.T) {
 		"dry run": {
 			func(s *State) {
 				s.DryRun = true
-				s.addName("a", view.Waiting, "")
+				s.addName("a", status.Waiting, "")
 			},
 			[]string{"warn config: this is a dry run"},
 		},
@@ -100,19 +101,19 @@ func TestJudge(t *testing.T) {
 		"blocked deletions": {func(s *State) { s.Health.Stopped = []string{"35 of 40"} }, []string{"fail names: 35 of 40"}},
 		"external-dns omits an object": {
 			func(s *State) {
-				s.addName("a.org", view.Leaving, "no object")
-				s.addName("b.org", view.Leaving, "a filter")
+				s.addName("a.org", status.Leaving, "no object")
+				s.addName("b.org", status.Leaving, "a filter")
 				s.Examples[1].Claims = []claim.Ref{{Kind: "ingress"}}
 			},
 			[]string{"warn names: b.org: pending deletion"},
 		},
 		"names": {
 			func(s *State) {
-				s.addName("a.org", view.Held, "a.org is paused")
-				s.addName("b.org", view.Held, "b.org is paused")
-				s.addName("c.org", view.Held, "forbidden")
-				s.addName("d.org", view.Failed, "refused")
-				s.addName("e.org", view.Waiting, "unmanaged type")
+				s.addName("a.org", status.Held, "a.org is paused")
+				s.addName("b.org", status.Held, "b.org is paused")
+				s.addName("c.org", status.Held, "forbidden")
+				s.addName("d.org", status.Failed, "refused")
+				s.addName("e.org", status.Waiting, "unmanaged type")
 			},
 			[]string{"fail names: d.org", "warn names: a.org: held (3", "warn names: c.org", "warn names: e.org: pending"},
 		},
@@ -168,8 +169,8 @@ func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
 	s := healthy()
 	for _, host := range []string{"a.org", "b.org", "c.org"} {
 		for _, name := range []string{"public", "internal"} {
-			s.Counts[view.Unasked]++
-			s.Doubtful = append(s.Doubtful, view.Name{View: name, Host: host, State: view.Unasked, Why: host + " has no address"})
+			s.Counts[status.Unasked]++
+			s.Doubtful = append(s.Doubtful, status.Name{View: name, Host: host, State: status.Unasked, Why: host + " has no address"})
 		}
 	}
 	want := []string{"warn names: a.org: not requested by external-dns (3 names): a.org has no address"}
@@ -177,7 +178,7 @@ func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for _, c := range Judge(s).Checks {
-		if c.Status == Passed && strings.Contains(c.Message, view.Unasked.Text()) {
+		if c.Status == Passed && strings.Contains(c.Message, status.Unasked.Text()) {
 			t.Errorf("the missing names pass: %+v", c)
 		}
 	}

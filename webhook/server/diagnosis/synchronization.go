@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -47,7 +48,7 @@ func (s *State) isFailing() bool {
 	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
 	// external-dns only calls apply if it has changes, so the last call can be old. Its failure counts if it belongs to the last
 	// synchronization, in which it follows adjust, or if names are still in the state Failed.
-	isCurrent := apply.At.After(adjust.At) || s.Counts[view.Failed] > 0
+	isCurrent := apply.At.After(adjust.At) || s.Counts[status.Failed] > 0
 	cannotApply := hasFailed(apply) && isCurrent
 	return s.cannotList() || hasFailed(adjust) || cannotApply
 }

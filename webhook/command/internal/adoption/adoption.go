@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -34,7 +35,7 @@ func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool) ([
 }
 
 // synchronize runs external-dns until it has nothing left to do. It returns the records, and the state of each host in each view.
-func synchronize(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]view.Name, error) {
+func synchronize(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]status.Name, error) {
 	if err := s.Synchronize(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -47,7 +48,7 @@ func synchronize(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]v
 }
 
 // findCandidates returns the requested names of all views that external-dns does not own.
-func findCandidates(s *dryrun.Session, zones *Zones, statesByView map[string][]view.Name, fromOwner string) (candidates []Name) {
+func findCandidates(s *dryrun.Session, zones *Zones, statesByView map[string][]status.Name, fromOwner string) (candidates []Name) {
 	unowned := s.Unowned()
 	for _, v := range viewsOf(s) {
 		candidates = append(candidates, zones.Names(statesByView[v], unowned, s.ExternalDNS.OwnerID(), fromOwner)...)
@@ -128,7 +129,7 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 }
 
 // unwantedHostsOf returns the existing hosts of an owner for which a view publishes no object.
-func (z *Zones) unwantedHostsOf(ownerID, viewName string, states []view.Name) (hosts []string) {
+func (z *Zones) unwantedHostsOf(ownerID, viewName string, states []status.Name) (hosts []string) {
 	isWanted := map[string]bool{}
 	for _, n := range states {
 		isWanted[n.Host] = wantsToPublish(n.State)
@@ -142,4 +143,6 @@ func (z *Zones) unwantedHostsOf(ownerID, viewName string, states []view.Name) (h
 }
 
 // wantsToPublish reports whether a view publishes a host, or would do so if external-dns owned its records.
-func wantsToPublish(state view.State) bool { return state == view.Published || state == view.LeftAlone }
+func wantsToPublish(state status.State) bool {
+	return state == status.Published || state == status.LeftAlone
+}

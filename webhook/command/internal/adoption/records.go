@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -21,7 +21,7 @@ type Name struct {
 	View, Host string
 	Left       string               // why external-dns must not take ownership; "" if it can
 	Records    []*endpoint.Endpoint // the existing records to take ownership of, without their values
-	Kept       []view.Record        // the addresses of the other family, which stay without an owner
+	Kept       []status.Record      // the addresses of the other family, which stay without an owner
 
 	claims []claim.Ref
 }
@@ -99,7 +99,7 @@ func ownerOf(e *endpoint.Endpoint) (o owner, ok bool) {
 
 // Names returns the names that objects request and that have records that external-dns does not own. from is another owner ID
 // whose records may be taken, because its cluster no longer exists.
-func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from string) (all []Name) {
+func (z *Zones) Names(names []status.Name, unowned []*endpoint.Endpoint, own, from string) (all []Name) {
 	records := map[viewHost][]*endpoint.Endpoint{}
 	for _, e := range unowned {
 		key := viewHost{z.viewOf(e.SetIdentifier), e.DNSName}
@@ -110,9 +110,9 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
 		needsOwner := len(records[key]) > 0
 		switch {
-		case n.State == view.Held && needsOwner: // it is unknown what external-dns would do with its records
+		case n.State == status.Held && needsOwner: // it is unknown what external-dns would do with its records
 			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why + ". Run takeover when the name is no longer held"})
-		case n.State == view.LeftAlone && !needsOwner:
+		case n.State == status.LeftAlone && !needsOwner:
 			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why})
 		}
 		if !isRequested || !needsOwner || !wantsToPublish(n.State) {
@@ -120,7 +120,7 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 		}
 		found := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
 		found.Left = z.Left(found, own, from)
-		found.Kept = slices.DeleteFunc(slices.Clone(n.Records), func(r view.Record) bool {
+		found.Kept = slices.DeleteFunc(slices.Clone(n.Records), func(r status.Record) bool {
 			isTaken := slices.ContainsFunc(found.Records, func(e *endpoint.Endpoint) bool { return e.RecordType == r.Type })
 			return isTaken || r.Owner != "" || !zones.IsAddressOrCNAME(r.Type)
 		})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/status"
 )
 
 func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
@@ -21,104 +21,104 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		host    string
-		state   view.State
+		state   status.State
 		records []string // name, type and value; external-dns does not own the first record
 		from    string   // the ID of a removed owner, whose records may be adopted
 		want    string   // the types of the adopted records, or why no record is adopted
 	}{
-		{name: "created manually", host: "www", state: view.LeftAlone, records: []string{"www A 192.0.2.1", "www TXT v=spf1"}, want: "A"},
+		{name: "created manually", host: "www", state: status.LeftAlone, records: []string{"www A 192.0.2.1", "www TXT v=spf1"}, want: "A"},
 		{
 			name:    "created manually, with the requested value",
 			host:    "www",
-			state:   view.Published,
+			state:   status.Published,
 			records: []string{"www CNAME lb.example.net"},
 			want:    "CNAME",
 		},
 		{
-			name: "held", host: "www", state: view.Held, records: []string{"www A 192.0.2.1"},
+			name: "held", host: "www", state: status.Held, records: []string{"www A 192.0.2.1"},
 			want: "its reason. Run takeover when the name is no longer held",
 		},
 		{
 			name:    "other owner",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with a suffix",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with dots in its suffix",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www.of.blue" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with the type in its suffix",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, from before v0.12",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner of a longer name",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "www-api A 192.0.2.2", "a-www-api" + ownedBy("blue")},
 			want:    "A",
 		},
 		{
 			name:    "other owner of a wildcard",
 			host:    "*.apps",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")},
 			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner of a name below a wildcard",
 			host:    "*.apps",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"*.apps A 192.0.2.1", "x.apps A 192.0.2.2", "a-x.apps" + ownedBy("blue")},
 			want:    "A",
 		},
 		{
 			name:    "encrypted ownership record",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-a-www" + encrypted},
 			want:    "its ownership record x-a-www.example.org is encrypted",
 		},
 		{
 			name:    "other instance with the same owner ID",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-a-www" + ownedBy("me")},
 			want:    "another external-dns instance with the same owner ID created the record for ingress/other/app",
 		},
 		{
 			name:    "own ownership record with another prefix",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "other/app", "shop/www", 1)},
 			want:    "A",
 		},
 		{
 			name:    "a removed owner",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")},
 			from:    "blue",
 			want:    "A",
@@ -126,7 +126,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 		{
 			name:    "a removed owner and another owner",
 			host:    "www",
-			state:   view.LeftAlone,
+			state:   status.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www" + ownedBy("blue"), "x-a-www" + ownedBy("green")},
 			from:    "blue",
 			want:    "external-dns does not own it: its owner ID is green",
@@ -139,7 +139,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 				records = append(records, &endpoint.Endpoint{DNSName: parts[0] + ".example.org", RecordType: parts[1], Targets: parts[2:]})
 			}
 			claims := []claim.Ref{{Kind: "ingress", Namespace: "shop", Name: "www"}}
-			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Why: "its reason", Claims: claims}}
+			names := []status.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Why: "its reason", Claims: claims}}
 			zones := Read(records, ownername.Format{}, func(string) string { return "public" })
 
 			const ownID = "me"
@@ -203,12 +203,12 @@ func TestANameThatOnlyExternalDNSReportsIsAdopted(t *testing.T) {
 	zones := Read(records, ownername.Format{}, func(string) string { return "public" })
 	const ownID, noRemovedOwner = "me", ""
 	unowned := records[:1]
-	name := view.Name{View: "public", Host: host, State: view.LeftAlone}
-	if got := zones.Names([]view.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 0 {
+	name := status.Name{View: "public", Host: host, State: status.LeftAlone}
+	if got := zones.Names([]status.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 0 {
 		t.Errorf("a name without a decision is adopted: %+v", got)
 	}
 	name.Decision = "keep"
-	if got := zones.Names([]view.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 1 || got[0].Left != "" {
+	if got := zones.Names([]status.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 1 || got[0].Left != "" {
 		t.Errorf("got %+v, want the name to be adopted", got)
 	}
 }

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"maps"
@@ -27,11 +27,11 @@ func (k *knowledge) allNames() [][]listed {
 // namesWithRecords returns the names that exist in the zones.
 func (k *knowledge) namesWithRecords() [][]listed {
 	chunks := [][]listed{}
-	if k.snapshot == nil {
+	if k.Snapshot == nil {
 		return chunks
 	}
-	for i := range k.snapshot.Contents {
-		content := &k.snapshot.Contents[i]
+	for i := range k.Snapshot.Contents {
+		content := &k.Snapshot.Contents[i]
 		ofZone := k.collectNames(len(content.RRsets), func(j int, add addName) {
 			if r := &content.RRsets[j]; k.firstRecord(content.View, r.Name) == r { // once for each name
 				add(&content.ViewZone, r.Name, r)
@@ -44,11 +44,11 @@ func (k *knowledge) namesWithRecords() [][]listed {
 
 // namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
 func (k *knowledge) namesWithoutRecords() [][]listed {
-	hosts := slices.DeleteFunc(slices.Collect(k.rules.RequestedHosts(k.facts)), func(host string) bool { return k.result.unpublished[host] })
-	hosts = slices.AppendSeq(hosts, maps.Keys(k.result.unpublished))
+	hosts := slices.DeleteFunc(slices.Collect(k.Rules.RequestedHosts(k.Facts)), func(host string) bool { return k.Unpublished[host] })
+	hosts = slices.AppendSeq(hosts, maps.Keys(k.Unpublished))
 	return k.collectNames(len(hosts), func(i int, add addName) {
-		for _, v := range k.views.All {
-			if zone, _ := k.zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
+		for _, v := range k.Views.All {
+			if zone, _ := k.Zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
 				add(&at, hosts[i], nil)
 			}
@@ -58,8 +58,8 @@ func (k *knowledge) namesWithoutRecords() [][]listed {
 
 // firstRecord returns the first existing record of a name that is not an ownership record, or nil.
 func (k *knowledge) firstRecord(v *zones.View, host string) *backend.RRset {
-	if k.snapshot != nil {
-		for _, r := range k.snapshot.RRsets(v, host) {
+	if k.Snapshot != nil {
+		for _, r := range k.Snapshot.RRsets(v, host) {
 			if zones.OwnerIDIn(r) == "" {
 				return r
 			}
@@ -89,10 +89,10 @@ func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]list
 	return chunks
 }
 
-// hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
-func (k *knowledge) hosts() []string {
+// Hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
+func (j *Judge) Hosts() []string {
 	var hosts []string
-	for _, names := range k.allNames() {
+	for _, names := range j.knowledge().allNames() {
 		for _, n := range names {
 			hosts = append(hosts, n.host)
 		}

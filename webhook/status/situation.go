@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"time"
@@ -54,13 +54,13 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 		return NeedsCorrection, until
 	}
 
-	key := k.hostHash(at.View.Name, host)
-	d, isDecided := k.decision(key)
-	verdict, isPending := k.verdicts[key]
+	key := k.HostHash(at.View.Name, host)
+	d, isDecided := k.Decision(key)
+	verdict, isPending := k.Verdicts[key]
 	switch {
-	case k.isSuspicious(key):
+	case k.IsSuspicious(key):
 		return Suspicious, until
-	case s == LeftAlone, s == Refused && (k.taken[key] || isDecided && len(d.defended) > 0):
+	case s == LeftAlone, s == Refused && (k.Taken[key] || isDecided && len(d.Defended) > 0):
 		return Taken, until
 	case isPending && (s == Leaving || s == Held):
 		return situationOf(&verdict)
@@ -72,15 +72,9 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 
 // isUnavailable reports whether a zone cannot be read, or is not in use for a reason that does not end by itself.
 func (k *knowledge) isUnavailable(at zones.ViewZone) bool {
-	zone := k.zoning.Of[at]
-	outage, _ := k.troubleOf(at)
+	zone := k.Zoning.Of[at]
+	outage, _ := k.TroubleOf(at)
 	return outage != "" || zone.Waits != "" && !zone.IsPending()
-}
-
-// isSuspicious reports whether a name awaits a confirmation. key is its reasons.hostHash.
-func (k *knowledge) isSuspicious(key uint64) bool {
-	d, isDecided := k.decisions[key]
-	return isDecided && d.isSuspicious || k.verdicts[key].Action == deletion.Block
 }
 
 // situationOf returns the situation of a record that external-dns does not request, and for Delayed its end.

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"slices"
@@ -15,8 +15,6 @@ import (
 
 // This file says why a view lacks a name.
 
-const dryRunReason = "this is a dry run (dryRun), so the webhook changes no record. Remove that setting to make the change"
-
 // isExcluded reports whether the rules of a view exclude all objects of a host, whatever external-dns has read of them.
 func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 	objects := k.claims(host)
@@ -25,10 +23,10 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 		if !isDecided {
 			return false
 		}
-		isNameForbidden := d.rule == policy.Refused // such a name is dropped too, but not by a rule
-		return d.action == policy.Drop && !isNameForbidden
+		isNameForbidden := d.Rule == policy.Refused // such a name is dropped too, but not by a rule
+		return d.Action == policy.Drop && !isNameForbidden
 	}
-	rules := k.rulesWithFacts()
+	rules := k.RulesWithFacts()
 	for _, c := range objects {
 		if rules.Excludes(v.Name, c, host) != policy.ExcludedByRule {
 			return false
@@ -40,7 +38,7 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 // hasOwnRecord reports whether a name has a record that this external-dns may own.
 func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
-		state := k.snapshot.OwnerOfEndpoint(e).State
+		state := k.Snapshot.OwnerOfEndpoint(e).State
 		return state.MayBeOurs() || state == zones.Unreadable
 	})
 }
@@ -58,7 +56,7 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	for _, c := range k.claims(n.Host) {
 		isExcluded := func(f finding.Finding) bool { return f.Object == c.Ref && f.Kind == finding.Filter }
 		if n.State == Dropped && !slices.ContainsFunc(n.Findings, isExcluded) {
-			all = append(all, k.rules.Mismatches(n.View, c, n.Host)...)
+			all = append(all, k.Rules.Mismatches(n.View, c, n.Host)...)
 		}
 	}
 	if wildcard := k.wildcardHint(n); wildcard != "" {
@@ -78,14 +76,14 @@ func (k *knowledge) missingObjectHints(n *Name) []string {
 		return nil
 	}
 	return []string{
-		"the annotation " + k.rules.AnnotationKey("hostname") + " belongs on a Service, Ingress or route, not on a Deployment or Pod",
+		"the annotation " + k.Rules.AnnotationKey("hostname") + " belongs on a Service, Ingress or route, not on a Deployment or Pod",
 		"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as " + strings.Join(sources, ", "),
 	}
 }
 
 // isWanted reports whether an object requests a host, even if it is a route that no Gateway accepts.
 func (k *knowledge) isWanted(host string) bool {
-	return k.facts != nil && slices.ContainsFunc(k.facts.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) })
+	return k.Facts != nil && slices.ContainsFunc(k.Facts.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) })
 }
 
 // wildcardHint describes the closest wildcard above a name without records, or returns "".
@@ -95,7 +93,7 @@ func (k *knowledge) wildcardHint(n *Name) string {
 	}
 	for name := n.Host; name != n.Zone && name != ""; {
 		_, name, _ = strings.Cut(name, ".") // continues with the parent
-		if k.firstRecord(k.views.ByName[n.View], "*."+name) != nil {
+		if k.firstRecord(k.Views.ByName[n.View], "*."+name) != nil {
 			return "the zone has the wildcard *." + name + ", which can answer for this name"
 		}
 		if objects := k.claims("*." + name); len(objects) > 0 {
@@ -107,11 +105,11 @@ func (k *knowledge) wildcardHint(n *Name) string {
 
 // unreadSources returns the usual sources whose objects the webhook is not configured to read.
 func (k *knowledge) unreadSources() (sources []string) {
-	if k.facts == nil {
+	if k.Facts == nil {
 		return nil
 	}
 	for _, kind := range claim.Kinds() {
-		if _, why := k.facts.Watched(kind); why == claim.NotWanted {
+		if _, why := k.Facts.Watched(kind); why == claim.NotWanted {
 			sources = append(sources, claim.Source(kind))
 		}
 	}

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"fmt"
@@ -90,6 +90,6 @@ func (k *knowledge) undoneEdits(history []Change) []string {
 		return nil
 	}
 	return []string{"a person or another program has changed the record in the zone, and external-dns has undone that. " +
-		"To change it, use the annotation " + k.rules.AnnotationKey("target") + ". To keep a manual edit, use " +
-		k.rules.AnnotationKey("webhook-pause")}
+		"To change it, use the annotation " + k.Rules.AnnotationKey("target") + ". To keep a manual edit, use " +
+		k.Rules.AnnotationKey("webhook-pause")}
 }

@@ -1,66 +1,55 @@
-package view
+package status
 
 import (
 	"cmp"
 	"slices"
 	"time"
-	"weak"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// Survey returns what Explain says about the names of each object. Records count as changed if they were written since a time. It exists
-// for the Events of this module's webhook.
-func (p *Provider) Survey(since time.Time) report.Survey {
-	k := p.explainer.knowledge()
+// Survey returns what Explain says about the names of each object. Records count as changed if they were written since a time.
+func (j *Judge) Survey(since time.Time) report.Survey {
+	k := j.knowledge()
 	r := &reporter{
-		knowledge: k, since: since, listedAt: since, changedBetween: p.history.ChangedBetween,
-		rulesNow: k.rulesWithFacts(), defenses: map[claim.Ref][]defense{},
+		knowledge: k, since: since, listedAt: since, rulesNow: k.RulesWithFacts(), defenses: map[claim.Ref][]view.Defense{},
 	}
-	if k.snapshot != nil && k.snapshot.ListedAt.After(since) {
-		r.listedAt = k.snapshot.ListedAt
+	if k.Snapshot != nil && k.Snapshot.ListedAt.After(since) {
+		r.listedAt = k.Snapshot.ListedAt
 	}
-	if noticed := p.adjuster.noticedHosts.Load(); noticed != nil {
-		r.noticed = *noticed
-	}
-	for _, ruling := range k.rulings {
-		for _, d := range ruling.defended {
-			r.defenses[d.holder] = append(r.defenses[d.holder], d)
+	for _, ruling := range k.Rulings {
+		for _, d := range ruling.Defended {
+			r.defenses[d.Holder] = append(r.defenses[d.Holder], d)
 		}
 	}
 	return report.Survey{
-		Reports: r.all, Message: r.message, Records: r.records, Objects: k.facts, ListedAt: r.listedAt, IsDecided: k.hasSynchronized(),
+		Reports: r.all, Message: r.message, Records: r.records, Objects: k.Facts, ListedAt: r.listedAt, IsDecided: k.HasSynchronized(),
 	}
 }
-
-// RecordsIdentity returns a comparable value that changes with the last listed records. Unlike the result of LastLabelled, it does not keep
-// them in memory. It exists for the Events of this module's webhook.
-func (p *Provider) RecordsIdentity() any { return weak.Make(p.LastLabelled().records) }
 
 // reporter sorts the names of each object by what its users should know. Only one goroutine may use it.
 type reporter struct {
 	*knowledge
 	since, listedAt time.Time // the records that were written in between count as changed
-	changedBetween  func(view, host string, from, to time.Time) bool
 	rulesNow        policy.Parts
-	defenses        map[claim.Ref][]defense // by the owner of the name
-	noticed         noticedHosts
+	defenses        map[claim.Ref][]view.Defense // by the owner of the name
 
 	reports []report.Report // of the current object
 }
 
 func (r *reporter) all(yield func([]report.Report) bool) {
-	for c := range claim.All(r.facts) {
+	for c := range claim.All(r.Facts) {
 		if !yield(r.reportsOf(c)) {
 			return
 		}
 	}
-	for object := range r.noticed.unlisted {
-		if r.facts.ByRef(object) == nil && !yield(r.reportsOf(&claim.Claim{Ref: object})) {
+	for object := range r.Noticed.Unlisted {
+		if r.Facts.ByRef(object) == nil && !yield(r.reportsOf(&claim.Claim{Ref: object})) {
 			return
 		}
 	}
@@ -68,7 +57,7 @@ func (r *reporter) all(yield func([]report.Report) bool) {
 
 func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 	r.reports = r.reports[:0]
-	for _, hosts := range [][]string{c.Hosts, c.Unserved, r.noticed.unlisted[c.Ref]} {
+	for _, hosts := range [][]string{c.Hosts, c.Unserved, r.Noticed.Unlisted[c.Ref]} {
 		for _, host := range hosts {
 			r.addHost(c, host)
 		}
@@ -76,14 +65,14 @@ func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 	lacksHosts := c.Kind == "ingress" && len(c.Hosts) == 0 && !c.IsTerminating
 	remarks := r.examiner.Remarks(c)
 	hidesHosts := slices.ContainsFunc(remarks, func(f finding.Finding) bool { return f.Kind.IsExclusion() })
-	if lacksHosts && !hidesHosts && len(r.reports) == 0 && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+	if lacksHosts && !hidesHosts && len(r.reports) == 0 && r.Rules.ExcludingFilters(c, finding.NoHost) == nil {
 		r.add(c, finding.NoHost, subjectOfCause(finding.Finding{}), finding.NoHostReason)
 	}
 	for _, d := range r.defenses[c.Ref] {
-		r.add(c, d.host, report.Subject{Reason: report.Defended, Level: report.Remark}, "")
+		r.add(c, d.Host, report.Subject{Reason: report.Defended, Level: report.Remark}, "")
 	}
 	isOurs := len(r.reports) > 0 || len(c.Hosts) == 0
-	if len(remarks) > 0 && isOurs && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+	if len(remarks) > 0 && isOurs && r.Rules.ExcludingFilters(c, finding.NoHost) == nil {
 		r.add(c, finding.NoHost, subjectOfRemarks(remarks), remarks[0].Reason)
 	}
 	return r.reports
@@ -103,11 +92,11 @@ func (r *reporter) add(c *claim.Claim, host string, subject report.Subject, why 
 
 // addHost adds a host to the reports about the object itself, or else to those of each view.
 func (r *reporter) addHost(c *claim.Claim, host string) {
-	isInZone := slices.ContainsFunc(r.views.All, func(v *zones.View) bool {
-		zone, _ := r.zoning.ZoneOf(v, host)
+	isInZone := slices.ContainsFunc(r.Views.All, func(v *zones.View) bool {
+		zone, _ := r.Zoning.ZoneOf(v, host)
 		return zone != ""
 	})
-	isFiltered := r.rules.ExcludingFilters(c, host) != nil
+	isFiltered := r.Rules.ExcludingFilters(c, host) != nil
 	switch {
 	case host == finding.NoHost && !isFiltered, isInZone && (isFiltered || slices.Contains(c.Unserved, host)) && !r.isLeaving(c, host):
 		cause := r.examiner.Why(c, host, finding.Unreported)
@@ -115,7 +104,7 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 	case isInZone:
 		r.addInViews(c, host)
 	case isFiltered: // it is meant for another installation
-	case r.noticed.outside[host]:
+	case r.Noticed.Outside[host]:
 		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark}, "")
 	case c.Awaits(host) || c.LacksAddress(host): // external-dns does not report it yet
 		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark, Patience: report.Long}, "")
@@ -123,20 +112,20 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 }
 
 func (r *reporter) addInViews(c *claim.Claim, host string) {
-	for _, v := range r.views.All {
-		if zone, _ := r.zoning.ZoneOf(v, host); zone != "" {
+	for _, v := range r.Views.All {
+		if zone, _ := r.Zoning.ZoneOf(v, host); zone != "" {
 			r.addInZone(c, v.In(zone), host)
 		}
 	}
 }
 
 func (r *reporter) addInZone(c *claim.Claim, at zones.ViewZone, host string) {
-	key := r.hostHash(at.View.Name, host)
-	d, isDecided := r.decision(key)
+	key := r.HostHash(at.View.Name, host)
+	d, isDecided := r.Decision(key)
 	if !isDecided {
-		d.ruling = &ruling{}
+		d.Ruling = &view.Ruling{}
 	}
-	if d.denies(c.Ref) {
+	if d.Denies(c.Ref) {
 		r.add(c, host, warningOf(report.Refused, report.Brief), "") // a denial applies to all views
 		return
 	}
@@ -147,12 +136,12 @@ func (r *reporter) addInZone(c *claim.Claim, at zones.ViewZone, host string) {
 
 // isLeaving reports whether a view still has records that were published for the object, and that external-dns no longer requests.
 func (r *reporter) isLeaving(c *claim.Claim, host string) bool {
-	return slices.ContainsFunc(r.views.All, func(v *zones.View) bool { return r.verdicts[r.hostHash(v.Name, host)].Object == c.Ref })
+	return slices.ContainsFunc(r.Views.All, func(v *zones.View) bool { return r.Verdicts[r.HostHash(v.Name, host)].Object == c.Ref })
 }
 
 func (r *reporter) isDenied(c *claim.Claim, v *zones.View, host string) bool {
 	d, isDecided := r.decisionForHost(v, host)
-	return isDecided && d.denies(c.Ref)
+	return isDecided && d.Denies(c.Ref)
 }
 
 func warningOf(reason report.Reason, patience report.Patience) report.Subject {
@@ -176,18 +165,18 @@ func subjectOfCause(cause finding.Finding) report.Subject {
 }
 
 // subjectOf returns the subject for a host of an object in a view, or the zero value if there is nothing to report.
-func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key uint64, d decision) (_ report.Subject, why string) {
+func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key uint64, d view.Decision) (_ report.Subject, why string) {
 	v := at.View
 	exists := r.firstRecord(v, host) != nil
 	state, why := r.state(at, host, exists)
 	switch {
-	case state == Dropped && d.inNoView != "":
+	case state == Dropped && d.InNoView != "":
 		return warningOf(report.Doubtful, report.Brief), why
-	case state == Dropped && d.rule == policy.Implied: // a wildcard certificate is no request for a name
+	case state == Dropped && d.Rule == policy.Implied: // a wildcard certificate is no request for a name
 		return report.Subject{}, ""
-	case state == Dropped, slices.Contains(d.dropped, c.Ref):
+	case state == Dropped, slices.Contains(d.Dropped, c.Ref):
 		return r.subjectOfExclusion(c, host), ""
-	case exists && r.verdicts[key].IsLeftOver():
+	case exists && r.Verdicts[key].IsLeftOver():
 		return warningOf(report.StillPublished, report.Brief), why
 	case state == Failed:
 		return warningOf(report.Failed, report.Brief), why
@@ -195,7 +184,7 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return warningOf(report.Refused, report.Brief), why
 	case state == LeftAlone:
 		return warningOf(report.LeftAlone, report.Brief), why
-	case state == Held && !d.isLagging:
+	case state == Held && !d.IsLagging:
 		return warningOf(report.Held, report.Brief), why
 	case state == Held, state == Leaving:
 		return warningOf(report.Held, report.Long), why
@@ -203,19 +192,19 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return warningOf(report.Pending, report.Brief), why
 	case state == Unasked, state == Foreign:
 		return r.subjectOfUnrequested(c, v, host), why
-	case state == Published && r.result.contested[hostKey{v.Name, host}] != "":
+	case state == Published && r.WhyContested(v.Name, host) != "":
 		return warningOf(report.Contested, report.Brief), why
-	case state == Published && (d.conflict != "" || len(d.ignoredSettings) > 0 || d.inNoView != ""):
+	case state == Published && (d.Conflict != "" || len(d.IgnoredSettings) > 0 || d.InNoView != ""):
 		return warningOf(report.Doubtful, report.Brief), why
-	case exists && r.changedBetween(v.Name, host, r.since, r.listedAt):
+	case exists && r.ChangedBetween(v.Name, host, r.since, r.listedAt):
 		return report.Subject{Reason: report.Published, Level: report.Changed}, ""
-	case state == Published && d.isFailing:
+	case state == Published && d.IsFailing:
 		return warningOf(report.Doubtful, report.Long), why
 	case state == Published:
 		return report.Subject{Reason: report.Published, Level: report.Unchanged}, ""
-	case !r.hasSynchronized() && (exists || r.snapshot == nil): // the name is probably as it was before the webhook started
+	case !r.HasSynchronized() && (exists || r.Snapshot == nil): // the name is probably as it was before the webhook started
 		return report.Subject{}, ""
-	case r.dryRun:
+	case r.DryRun:
 		return report.Subject{Reason: report.Pending, Level: report.Intended}, why
 	}
 	return warningOf(report.Pending, report.Long), why
@@ -224,11 +213,11 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 // subjectOfExclusion returns the subject for a host that the rules keep out of a view. That is normal if another view has the name.
 func (r *reporter) subjectOfExclusion(c *claim.Claim, host string) report.Subject {
 	mayPublish := func(v *zones.View) bool {
-		zone, _ := r.zoning.ZoneOf(v, host)
+		zone, _ := r.Zoning.ZoneOf(v, host)
 		d, isDecided := r.decisionForHost(v, host)
-		return zone != "" && (!isDecided || d.action != policy.Drop && d.rule != policy.NoAddress && !slices.Contains(d.dropped, c.Ref))
+		return zone != "" && (!isDecided || d.Action != policy.Drop && d.Rule != policy.NoAddress && !slices.Contains(d.Dropped, c.Ref))
 	}
-	if slices.ContainsFunc(r.views.All, mayPublish) {
+	if slices.ContainsFunc(r.Views.All, mayPublish) {
 		return report.Subject{Reason: report.Dropped, Level: report.Intended}
 	}
 	return report.Subject{Reason: report.Dropped, Level: report.Remark}

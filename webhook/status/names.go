@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/intree"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -62,26 +63,26 @@ func (s State) Text() string {
 
 // Name is the state of a host name in a view, and the reasons.
 type Name struct {
-	View     string      `json:"view"`
-	Host     string      `json:"host"`
-	Zone     string      `json:"zone"`
-	State    State       `json:"state"`
-	Why      string      `json:"why,omitempty"`
-	Since    time.Time   `json:"since,omitzero"`     // when the rules first made the Decision
-	Decision string      `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
-	Rule     int         `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
-	Doubts   []string    `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
-	InNoView string      `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
-	Denied   []Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
-	Dropped  []claim.Ref `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
-	RuleText string      `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
-	Claims   []claim.Ref `json:"claims,omitempty"`   // the objects that request the name
-	Records  []Record    `json:"records,omitempty"`  // the existing records, without ownership records
-	Parts    []Part      `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
-	Owner    string      `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
-	Object   string      `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
-	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
-	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
+	View     string        `json:"view"`
+	Host     string        `json:"host"`
+	Zone     string        `json:"zone"`
+	State    State         `json:"state"`
+	Why      string        `json:"why,omitempty"`
+	Since    time.Time     `json:"since,omitzero"`     // when the rules first made the Decision
+	Decision string        `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
+	Rule     int           `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
+	Doubts   []string      `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
+	InNoView string        `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
+	Denied   []view.Denial `json:"denied,omitempty"`   // objects that are not allowed to use the name
+	Dropped  []claim.Ref   `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
+	RuleText string        `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
+	Claims   []claim.Ref   `json:"claims,omitempty"`   // the objects that request the name
+	Records  []Record      `json:"records,omitempty"`  // the existing records, without ownership records
+	Parts    []Part        `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
+	Owner    string        `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
+	Object   string        `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
+	History  []Change      `json:"history,omitempty"`  // recent changes, the latest first
+	Answers  []Answer      `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
 
 	Situation Situation `json:"situation,omitempty"`
 	Until     time.Time `json:"until,omitzero"` // the end of the situation Delayed
@@ -97,12 +98,6 @@ type Name struct {
 	// Grounds are what a user can confirm of the name, for Confirmation.Ground. They have not changed after GroundsSince.
 	Grounds      []string  `json:"grounds,omitempty"`
 	GroundsSince time.Time `json:"groundsSince,omitzero"`
-}
-
-// Denial is an object that requests a name which belongs to another namespace.
-type Denial struct {
-	Object claim.Ref `json:"object"`
-	Why    string    `json:"why"`
 }
 
 // Part is the records that one cluster contributes to a shared name.
@@ -175,13 +170,10 @@ type Change struct {
 	Why   string    `json:"why,omitempty"`
 }
 
-// hasSynchronized reports whether external-dns has synchronized since the webhook started.
-func (k *knowledge) hasSynchronized() bool { return k.decisions != nil }
-
 // ownerOfName returns the owner of a name's records. If they have several, it prefers ours.
 func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner) {
 	for _, e := range existing {
-		if owner := k.snapshot.OwnerOfEndpoint(e); owner.ID != "" && owner.State > best.State {
+		if owner := k.Snapshot.OwnerOfEndpoint(e); owner.ID != "" && owner.State > best.State {
 			best = owner
 		}
 	}
@@ -191,8 +183,8 @@ func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner
 // explain returns the state of a host name in each view that has a zone for it.
 func (k *knowledge) explain(host string) []Name {
 	var names []Name
-	for _, v := range k.views.All {
-		if zone, isInUse := k.zoning.ZoneOf(v, host); zone != "" {
+	for _, v := range k.Views.All {
+		if zone, isInUse := k.Zoning.ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
 			n.Findings = k.findings(&n)
 			n.Hints = slices.Concat(n.otherFindings(), k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
@@ -208,14 +200,14 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	existing := k.existingRecords(v, host)
 	claims := k.claims(host)
 	n := Name{View: v.Name, Host: host, Zone: zone}
-	for _, c := range k.historyOf(v.Name, host) {
+	for _, c := range k.HistoryOf(v.Name, host) {
 		n.History = append(n.History, Change(c))
 	}
 
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	n.Situation, n.Until = k.situation(v.In(zone), host, n.State)
-	n.DeletionBlocked = (n.State == Failed || n.State == LeftAlone) && k.verdicts[k.hostHash(v.Name, host)].NeedsConfirmation()
-	n.Grounds, n.GroundsSince = k.groundsOf(NameInView{v.Name, host})
+	n.DeletionBlocked = (n.State == Failed || n.State == LeftAlone) && k.Verdicts[k.HostHash(v.Name, host)].NeedsConfirmation()
+	n.Grounds, n.GroundsSince = k.GroundsOf(view.NameInView{View: v.Name, Host: host})
 	if d, decided := k.decisionForHost(v, host); decided {
 		n.setDecision(d)
 	}
@@ -224,15 +216,15 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 
 	for _, e := range existing {
-		_, setID, _ := k.views.ViewOf(e.SetIdentifier)
-		record, owner := recordOfEndpoint(e, setID), k.snapshot.OwnerOfEndpoint(e)
+		_, setID, _ := k.Views.ViewOf(e.SetIdentifier)
+		record, owner := recordOfEndpoint(e, setID), k.Snapshot.OwnerOfEndpoint(e)
 		record.Owner, record.Object = owner.ID, owner.Object()
 		n.Records = append(n.Records, record)
 	}
 	owner := k.ownerOfName(existing)
 	n.Owner, n.Object = owner.ID, owner.Object()
-	if k.snapshot != nil {
-		n.addSharedParts(k.snapshot.SharedAt(v, host))
+	if k.Snapshot != nil {
+		n.addSharedParts(k.Snapshot.SharedAt(v, host))
 	}
 
 	if n.OwnPart().Away && n.Why != "" {
@@ -243,7 +235,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		n.addTakeoverAdvice()
 	}
 	// A name is contested if another cluster has it, too. Clip keeps append from writing into the warnings of the decision.
-	if why := k.result.contested[hostKey{v.Name, host}]; why != "" {
+	if why := k.WhyContested(v.Name, host); why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
 	}
 	slices.SortFunc(n.Records, Record.Compare)
@@ -258,16 +250,16 @@ func (n *Name) OwnPart() Part {
 	return Part{}
 }
 
-func (n *Name) setDecision(d decision) {
-	n.Since = time.Unix(d.since, 0).UTC()
-	n.Decision = d.outcome
-	if d.rule >= 0 { // negative values stand for decisions that no rule has made
-		n.Rule = d.rule + 1
+func (n *Name) setDecision(d view.Decision) {
+	n.Since = time.Unix(d.Since, 0).UTC()
+	n.Decision = d.Outcome
+	if d.Rule >= 0 { // negative values stand for decisions that no rule has made
+		n.Rule = d.Rule + 1
 	}
-	n.Doubts = d.ignoredSettings
-	n.InNoView, n.Conflict = d.inNoView, d.conflict
-	n.Denied = d.denied
-	n.Dropped = d.dropped
+	n.Doubts = d.IgnoredSettings
+	n.InNoView, n.Conflict = d.InNoView, d.Conflict
+	n.Denied = d.Denied
+	n.Dropped = d.Dropped
 }
 
 func (n *Name) addTakeoverAdvice() {
@@ -278,24 +270,24 @@ func (n *Name) addTakeoverAdvice() {
 		"If that no longer runs, use `spokedns takeover --from-owner=" + shell.Quote(n.Owner) + "`"
 }
 
-// decisionForHost is reasons.decision for a caller that does not have the hash of the name.
-func (k *knowledge) decisionForHost(v *zones.View, host string) (d decision, decided bool) {
-	return k.decision(k.hostHash(v.Name, host))
+// decisionForHost is view.Reasons.Decision for a caller that does not have the hash of the name.
+func (k *knowledge) decisionForHost(v *zones.View, host string) (d view.Decision, decided bool) {
+	return k.Decision(k.HostHash(v.Name, host))
 }
 
 // existingRecords returns the records of a name, without ownership records.
 func (k *knowledge) existingRecords(v *zones.View, host string) []*endpoint.Endpoint {
-	if k.snapshot == nil {
+	if k.Snapshot == nil {
 		return nil
 	}
-	return slices.DeleteFunc(k.snapshot.Published(v.Name, host), zones.IsOwnershipText)
+	return slices.DeleteFunc(k.Snapshot.Published(v.Name, host), zones.IsOwnershipText)
 }
 
 func (k *knowledge) claims(host string) []*claim.Claim {
-	if k.facts == nil {
+	if k.Facts == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(k.facts.ByHost(host)), func(c *claim.Claim) bool { return !c.Names(host) })
+	return slices.DeleteFunc(slices.Clone(k.Facts.ByHost(host)), func(c *claim.Claim) bool { return !c.Names(host) })
 }
 
 // addSharedParts adds the records of each cluster to a shared name, and the resulting answer. z is nil if the name is not shared.

@@ -1,9 +1,10 @@
-package view
+package status
 
 import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 func TestOnlyARestoredRecordCountsAsUndone(t *testing.T) {
@@ -11,7 +12,7 @@ func TestOnlyARestoredRecordCountsAsUndone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := &knowledge{setup: setup{rules: rules}}
+	k := &knowledge{Knowledge: &view.Knowledge{Rules: rules}}
 	update := func(old, next string) Change { return Change{Type: "A", Old: []string{old}, New: []string{next}} }
 	for name, tt := range map[string]struct {
 		first, second Change

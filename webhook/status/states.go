@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -25,8 +26,8 @@ func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State,
 		}
 		s = Leaving
 	}
-	if k.dryRun && (s == Waiting || s == Leaving) {
-		why = dryRunReason
+	if k.DryRun && (s == Waiting || s == Leaving) {
+		why = view.DryRunReason
 	}
 	return s, why
 }
@@ -37,7 +38,7 @@ func (k *knowledge) stateWithOutages(at zones.ViewZone, host string, exists bool
 	if s != Waiting && s != Unasked && s != Published {
 		return s, why // the other states have a cause of their own
 	}
-	outage, cause := k.troubleOf(at) // outage is a text such as "unreachable since …"
+	outage, cause := k.TroubleOf(at) // outage is a text such as "unreachable since …"
 	if outage == "" {
 		return s, why
 	}
@@ -51,27 +52,27 @@ func (k *knowledge) stateWithOutages(at zones.ViewZone, host string, exists bool
 // stateWithoutOutages returns the state after the last synchronization. A waiting zone, a failed change, a pending deletion and a changed
 // object take precedence over what the rules have decided.
 func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool) (s State, why string) {
-	if k.zoning.HasUnused() {
-		if zone, isInUse := k.zoning.ZoneOf(v, host); !isInUse {
-			return Waiting, "zone " + zone + " waits: " + k.zoning.Of[v.In(zone)].Waits
+	if k.Zoning.HasUnused() {
+		if zone, isInUse := k.Zoning.ZoneOf(v, host); !isInUse {
+			return Waiting, "zone " + zone + " waits: " + k.Zoning.Of[v.In(zone)].Waits
 		}
 	}
 
 	changed := k.hasChangedObjects(host)
-	key := k.hostHash(v.Name, host)
-	verdict, hasVerdict := k.verdicts[key]
+	key := k.HostHash(v.Name, host)
+	verdict, hasVerdict := k.Verdicts[key]
 	// The verdict is not shown if the records are gone, or if the next synchronization may request them again.
 	isDeletionPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
 	isKeptOnPurpose := isDeletionPending && verdict.Action != deletion.Delete // this explains more than an earlier failure
 	switch {
-	case k.failedChanges[key] != "" && !isKeptOnPurpose:
-		return Failed, k.failedChanges[key]
+	case k.FailedChanges[key] != "" && !isKeptOnPurpose:
+		return Failed, k.FailedChanges[key]
 	case isDeletionPending:
 		return stateOf(verdict), k.explainVerdict(verdict)
 	case changed:
 		return Waiting, "external-dns has not synchronized since an object that requests the name has changed. " +
 			"If this stays, check whether it runs"
-	case k.wasReread != nil && k.wasReread(host):
+	case k.WasReread != nil && k.WasReread(host):
 		return Waiting, "external-dns has not synchronized since its records were changed by somebody else"
 	}
 	return k.stateByDecision(v, host, key, exists)
@@ -79,53 +80,53 @@ func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool)
 
 // hasChangedObjects reports whether an object that requests a host has changed since the last synchronization.
 func (k *knowledge) hasChangedObjects(host string) bool {
-	if !k.hasSynchronized() || k.runsOnCopies {
+	if !k.HasSynchronized() || k.RunsOnCopies {
 		return false
 	}
-	return k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts)
+	return k.OutdatedHosts[host] || objectsDiffer(host, k.PublishedObjects, k.Facts)
 }
 
 // otherMayRequest reports whether another external-dns that shares the webhook may still request a record whose deletion is pending.
 // That is so if this external-dns does not select the object, and the other one may not have synchronized since. No other instance is
 // expected while the zones are being emptied for the removal of the cluster, or in a run on copies.
 func (k *knowledge) otherMayRequest(v deletion.Verdict) bool {
-	return v.Cause == retention.NotSelected && v.Suspicion == "" && v.IsRecent() && !k.emptiesZones && !k.runsOnCopies
+	return v.Cause == retention.NotSelected && v.Suspicion == "" && v.IsRecent() && !k.EmptiesZones && !k.RunsOnCopies
 }
 
-// stateByDecision returns the state that follows from the last decision about a name. key is its reasons.hostHash.
+// stateByDecision returns the state that follows from the last decision about a name. key is its HostHash.
 func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exists bool) (s State, why string) {
-	d, decided := k.decision(key)
+	d, decided := k.Decision(key)
 	switch {
 	case !decided:
 		return k.stateOfUnrequested(v, host)
-	case d.action == policy.Hold:
-		return Held, d.detail
-	case d.rule == policy.Refused:
-		return Refused, d.detail
-	case k.refusals[key] != "":
-		return Refused, k.refusals[key]
-	case d.action == policy.Drop:
-		return Dropped, d.detail
-	case k.whyNotUpdated[key] != "":
-		return LeftAlone, k.whyNotUpdated[key]
-	case exists && k.differingHosts[key].requested != nil: // external-dns has not tried to write some requested records
+	case d.Action == policy.Hold:
+		return Held, d.Detail
+	case d.Rule == policy.Refused:
+		return Refused, d.Detail
+	case k.Refusals[key] != "":
+		return Refused, k.Refusals[key]
+	case d.Action == policy.Drop:
+		return Dropped, d.Detail
+	case k.WhyNotUpdated[key] != "":
+		return LeftAlone, k.WhyNotUpdated[key]
+	case exists && k.HasUnwrittenRecords(key):
 		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
-		return Published, d.detail
+		return Published, d.Detail
 	}
 	return k.stateBeforeCreation(v, host, d)
 }
 
 // stateBeforeCreation returns the state of a name that the decision d publishes, but that has no records.
-func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) (s State, why string) {
+func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d view.Decision) (s State, why string) {
 	switch {
-	case within(host, k.filteredZones):
-		return Waiting, restartAdvice(k.filteredZones)
-	case d.action == policy.Keep && d.detail == "" && !k.wasInLastResponse(v, host):
+	case k.WhyFiltered(host) != "":
+		return Waiting, k.WhyFiltered(host)
+	case d.Action == policy.Keep && d.Detail == "" && !k.wasInLastResponse(v, host):
 		// A plain Keep passes the requested records on. The last response had none, so the decision is from an earlier synchronization.
 		return k.stateOfUnrequested(v, host)
 	case !k.wasInLastResponse(v, host):
-		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
+		return Dropped, cmp.Or(d.Detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
 	return Waiting, k.whyNotCreated(host)
 }
@@ -157,7 +158,7 @@ func stateOf(v deletion.Verdict) State {
 
 // stateOfUnrequested returns the state of a name that external-dns did not request in its last synchronization.
 func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why string) {
-	if !k.hasSynchronized() {
+	if !k.HasSynchronized() {
 		return Waiting, "external-dns has not synchronized since the webhook started. If this stays, check external-dns's log"
 	}
 	existing := k.existingRecords(v, host)
@@ -193,28 +194,28 @@ func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why str
 // findingFor returns what would be decided about the address of a host that external-dns does not request. If its objects only request
 // other records, such as SRV, it decides about the first of those.
 func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
-	typ, objects := endpoint.RecordTypeA, finding.Requesters(k.facts, host)
+	typ, objects := endpoint.RecordTypeA, finding.Requesters(k.Facts, host)
 	requestsAddress := slices.ContainsFunc(objects, func(c *claim.Claim) bool { return !c.OnlyBeside(host) })
 	if len(objects) > 0 && !requestsAddress && len(objects[0].Others[host]) > 0 {
 		typ, _, _ = strings.Cut(objects[0].Others[host][0], " ")
 	}
 	record := retention.NewRecord(v.Name, host, typ, "", nil, "", false)
-	if len(k.decisions) == 0 && k.emptiesZones {
+	if len(k.Decisions) == 0 && k.EmptiesZones {
 		record.Filter = retention.EmptyLabelFilter // external-dns requests nothing on purpose, before the cluster is removed
 	}
-	return k.rulesWithFacts().Review(&record, nil)
+	return k.RulesWithFacts().Review(&record, nil)
 }
 
 // lacksAddress reports whether an object requests the host without having an address for it.
 func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
-	c := k.facts.ByRef(object)
+	c := k.Facts.ByRef(object)
 	return c != nil && c.LacksAddress(host)
 }
 
 // wasInLastResponse reports whether the last response to external-dns had a record for the name.
 func (k *knowledge) wasInLastResponse(v *zones.View, host string) bool {
 	return slices.ContainsFunc(v.Backend.Limits().Types, func(typ string) bool {
-		return k.wasDesired(deletion.Key{View: v.Name, Name: host, Type: typ})
+		return k.WasDesired(deletion.Key{View: v.Name, Name: host, Type: typ})
 	})
 }
 

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"context"
@@ -12,11 +12,12 @@ import (
 )
 
 // Ask queries the DNS servers for the names, and adds their answers. Names are skipped if their backend cannot send DNS queries.
-func (p *Provider) Ask(ctx context.Context, names []Name) {
+func (j *Judge) Ask(ctx context.Context, names []Name) {
+	views := j.Knowledge().Views
 	var queries errgroup.Group
 	for i := range names {
 		n := &names[i]
-		asker, ok := p.zones.Views.ByName[n.View].Backend.(backend.Asker)
+		asker, ok := views.ByName[n.View].Backend.(backend.Asker)
 		if !ok {
 			continue
 		}

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"slices"
@@ -7,13 +7,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
+// Doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
 // such as Failed or Held are omitted.
-func (k *knowledge) doubtful(limit int) (names []Name) {
-	rules := k.rulesWithFacts()
-	for _, host := range slices.Sorted(k.rules.RequestedHosts(k.facts)) {
-		for _, v := range k.views.All {
-			zone, isInUse := k.zoning.ZoneOf(v, host)
+func (j *Judge) Doubtful(limit int) (names []Name) {
+	k := j.knowledge()
+	rules := k.RulesWithFacts()
+	for _, host := range slices.Sorted(k.Rules.RequestedHosts(k.Facts)) {
+		for _, v := range k.Views.All {
+			zone, isInUse := k.Zoning.ZoneOf(v, host)
 			if len(names) == limit || !isInUse || !k.isDoubtful(v, host, rules) {
 				continue
 			}
@@ -29,7 +30,7 @@ func (k *knowledge) doubtful(limit int) (names []Name) {
 // because of an annotation, or are missing from external-dns's request for no known reason.
 func (k *knowledge) isDoubtful(v *zones.View, host string, rules policy.Parts) bool {
 	if d, isDecided := k.decisionForHost(v, host); isDecided {
-		return d.conflict != "" || len(d.ignoredSettings) > 0 || len(d.denied) > 0 || d.inNoView != ""
+		return d.Conflict != "" || len(d.IgnoredSettings) > 0 || len(d.Denied) > 0 || d.InNoView != ""
 	}
 	// Without a decision, external-dns has not requested the host. That is only expected if all its objects are excluded.
 	return rules.IsRequested(v.Name, host)

@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 
 // causes returns the known causes of the objects that request a host. If none does, it examines those that may be meant to.
 func (k *knowledge) causes(host string, evidence finding.Evidence) (all []finding.Finding) {
-	objects := finding.Requesters(k.facts, host)
+	objects := finding.Requesters(k.Facts, host)
 	if len(objects) == 0 && evidence == finding.Unreported {
 		objects = k.examiner.Mentioning(host)
 	}
@@ -49,10 +49,10 @@ func (k *knowledge) whyNotCreated(host string) string {
 
 // explainVerdict describes a pending deletion. The verdict itself must not have these details, because a new reason lifts its block.
 func (k *knowledge) explainVerdict(v deletion.Verdict) string {
-	d, isDecided := k.decision(k.hostHash(v.View, v.Name))
+	d, isDecided := k.Decision(k.HostHash(v.View, v.Name))
 	switch {
-	case v.Cause == retention.ExcludedByRule && isDecided && d.rule == policy.NoAddress:
-		v.Reason = "no address is left: " + d.detail
+	case v.Cause == retention.ExcludedByRule && isDecided && d.Rule == policy.NoAddress:
+		v.Reason = "no address is left: " + d.Detail
 	case v.Cause == retention.NotSelected, v.Cause == retention.ObjectIncomplete, v.Cause == retention.NoObjectLeft && !isDecided:
 		v.Reason = cmp.Or(k.causeOf(v.Object, v.Name), v.Reason)
 	}
@@ -66,7 +66,7 @@ func (k *knowledge) findings(n *Name) []finding.Finding {
 		evidence = finding.Unreported
 	}
 	all := k.causes(n.Host, evidence)
-	for _, c := range finding.Requesters(k.facts, n.Host) {
+	for _, c := range finding.Requesters(k.Facts, n.Host) {
 		all = append(all, k.examiner.Remarks(c)...)
 	}
 	return all

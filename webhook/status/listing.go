@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"cmp"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/policy/exclusive"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -47,7 +49,7 @@ type Listing struct {
 	All    map[State]int `json:"all"`            // number of all names in each state
 	Names  []Name        `json:"names"`          // sorted by host, and in the order of the views
 	Next   string        `json:"next,omitempty"` // Query.After of the next page
-	Owners []Owner       `json:"owners"`         // of the zones that Query.View and Query.Zone select
+	Owners []view.Owner  `json:"owners"`         // of the zones that Query.View and Query.Zone select
 
 	// SecondsBehind is how long ago an object can have changed whose names do not show that yet.
 	SecondsBehind float64 `json:"secondsBehind"`
@@ -65,18 +67,22 @@ type survey struct {
 	upTo      time.Time // they show all changes of objects before this time
 }
 
-// names returns a page of the names that match a query.
-func (e *explainer) names(q Query) Listing {
-	all, determinedAt := e.survey.Get(func() survey {
-		upTo := e.synchronization.CompleteUpTo(time.Now()) // first, so that the states are at least that new
-		chunks := e.knowledge().allNames()
+// Names returns a page of the names that match a query. A query for Suspicious names also starts a synchronization, because
+// `spokedns confirm` waits for the next one.
+func (j *Judge) Names(q Query) Listing {
+	if q.Situation == Suspicious {
+		j.EndQuiet()
+	}
+	all, determinedAt := j.survey.Get(func() survey {
+		upTo := j.CompleteUpTo() // first, so that the states are at least that new
+		chunks := j.knowledge().allNames()
 		return survey{chunks: chunks, hostCount: numberHosts(chunks), upTo: upTo}
 	})
-	k := e.knowledge()
+	k := j.knowledge()
 	states := States()
 	matching, total := newTally(all.hostCount), newTally(all.hostCount)
 	namespaceHosts := k.hostsOf(q.Namespace)
-	chosen := page{views: k.views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit), seen: make([]bool, all.hostCount)}
+	chosen := page{views: k.Views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit), seen: make([]bool, all.hostCount)}
 	for _, chunk := range all.chunks {
 		for i := range chunk {
 			n := &chunk[i]
@@ -219,8 +225,8 @@ func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool)
 		return true
 	}
 	// If the object is unwatched or deleted, only the ownership record shows its namespace.
-	_, isDeletionPending := k.verdicts[k.hostHash(n.View.Name, n.host)]
-	mayLackObject := k.facts == nil || States()[n.state] == Leaving || isDeletionPending
+	_, isDeletionPending := k.Verdicts[k.HostHash(n.View.Name, n.host)]
+	mayLackObject := k.Facts == nil || States()[n.state] == Leaving || isDeletionPending
 	return mayLackObject && k.wasPublishedFor(n, q.Namespace)
 }
 
@@ -232,7 +238,7 @@ func (k *knowledge) isIn(wanted Situation, n *listed) bool {
 // wasPublishedFor reports whether an ownership record of a name refers to an object in a namespace.
 func (k *knowledge) wasPublishedFor(n *listed, namespace string) bool {
 	return slices.ContainsFunc(k.existingRecords(n.View, n.host), func(e *endpoint.Endpoint) bool {
-		return ownership.Namespace(k.snapshot.OwnerOfEndpoint(e).Object()) == namespace
+		return ownership.Namespace(k.Snapshot.OwnerOfEndpoint(e).Object()) == namespace
 	})
 }
 
@@ -242,7 +248,7 @@ func (k *knowledge) hostsOf(namespace string) map[string]bool {
 		return nil
 	}
 	hosts := map[string]bool{}
-	for c := range claim.All(k.facts) {
+	for c := range claim.All(k.Facts) {
 		if c.Namespace == namespace {
 			for _, host := range c.Hosts {
 				hosts[host] = true
@@ -250,4 +256,25 @@ func (k *knowledge) hostsOf(namespace string) map[string]bool {
 		}
 	}
 	return hosts
+}
+
+// owners returns the owners of the zones that a query selects.
+func (k *knowledge) owners(q *Query) []view.Owner {
+	all := []view.Owner{}
+	if k.Snapshot == nil {
+		return all
+	}
+	for i := range k.Snapshot.Contents {
+		content := &k.Snapshot.Contents[i]
+		if q.selectsZone(content.ViewZone) {
+			all = append(all, view.OwnersOf(content, k.Snapshot)...)
+		}
+	}
+	return all
+}
+
+// hasOwner reports whether an owner ID has records of a name.
+func (k *knowledge) hasOwner(n *listed, id string) bool {
+	isOwner := func(h exclusive.Holder) bool { return h.Owner == id && h.Exists }
+	return k.Snapshot != nil && slices.ContainsFunc(k.Snapshot.Holders(n.View, n.host), isOwner)
 }

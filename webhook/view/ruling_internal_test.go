@@ -13,7 +13,7 @@ func TestAConflictCountsBesideADroppedObject(t *testing.T) {
 		const expectedNames, anyHash = 0, 0
 		d := &policy.Decision{Detail: &policy.Detail{Conflict: "they differ", Dropped: dropped}}
 		round := new(decisionLog).newRound(expectedNames)
-		return round.sharedRuling(anyHash, d).conflict != ""
+		return round.sharedRuling(anyHash, d).Conflict != ""
 	}
 	if !hasConflict() {
 		t.Error("published objects that differ are no conflict")

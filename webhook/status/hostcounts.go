@@ -1,4 +1,4 @@
-package view
+package status
 
 // HostCounts has the numbers of a Listing in host names. A host name counts once for each state that it has in any view.
 type HostCounts struct {

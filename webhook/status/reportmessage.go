@@ -1,4 +1,4 @@
-package view
+package status
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -22,7 +23,7 @@ func (r *reporter) message(of *report.Report) string {
 		state, reasons = r.describeInView(of)
 	case of.Reason == report.OutsideZones:
 		state = "not published by this installation" // another one may have its zone
-		reasons = []string{"it is in none of the zones: " + report.ListHosts(r.zoning.Names())}
+		reasons = []string{"it is in none of the zones: " + report.ListHosts(r.Zoning.Names())}
 	case of.Reason == report.Refused:
 		state, reasons = Refused.Text(), r.denialsOf(c, host)
 	case of.Reason == report.Defended:
@@ -42,8 +43,8 @@ func (r *reporter) message(of *report.Report) string {
 
 // describeInView returns the state of a report's first host in its view, and the reasons.
 func (r *reporter) describeInView(of *report.Report) (state string, reasons []string) {
-	c, host, v := of.Object, of.Hosts[0], r.views.ByName[of.View]
-	zone, _ := r.zoning.ZoneOf(v, host)
+	c, host, v := of.Object, of.Hosts[0], r.Views.ByName[of.View]
+	zone, _ := r.Zoning.ZoneOf(v, host)
 	n := r.name(v, zone, host)
 	why := strings.TrimPrefix(n.Why, n.State.Text()+": ")
 	switch {
@@ -51,7 +52,7 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 		n.State, reasons = Published, []string{valuesOf(n.Records)}
 	case of.Reason == report.Dropped && r.rulesNow.Excludes(v.Name, c, host) == policy.ExcludedByRule:
 		// The state may be that of another object. The text must not depend on whether external-dns has synchronized.
-		if reasons = r.rules.Mismatches(v.Name, c, host); n.State == Dropped && (reasons == nil || r.isOverridden(v, host)) {
+		if reasons = r.Rules.Mismatches(v.Name, c, host); n.State == Dropped && (reasons == nil || r.isOverridden(v, host)) {
 			reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
 		}
 		n.State = Dropped
@@ -61,7 +62,7 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 		reasons = append([]string{valuesOf(n.Records), why}, n.Doubts...)
 	case of.Reason == report.WithoutAddress:
 		cause := r.examiner.Why(c, host, finding.Unreported)
-		n.State, reasons = Unasked, []string{cmp.Or(cause.Reason, "the object has no address. "+r.rules.AdviceWithoutAddress(c))}
+		n.State, reasons = Unasked, []string{cmp.Or(cause.Reason, "the object has no address. "+r.Rules.AdviceWithoutAddress(c))}
 	case of.Reason == report.NotRequested:
 		n.State, reasons = Unasked, []string{cmp.Or(r.examiner.Why(c, host, finding.Unreported).Reason, why)}
 	case n.Situation == Suspicious && !strings.Contains(why, "spokedns confirm"):
@@ -75,24 +76,24 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 // isOverridden reports whether an annotation has decided about a name, and no rule.
 func (r *reporter) isOverridden(v *zones.View, host string) bool {
 	d, isDecided := r.decisionForHost(v, host)
-	return isDecided && d.rule == policy.Override
+	return isDecided && d.Rule == policy.Override
 }
 
 // records implements report.Survey.Records.
 func (r *reporter) records(view, host string) string {
-	v := r.views.ByName[view]
+	v := r.Views.ByName[view]
 	if v == nil {
 		return ""
 	}
-	zone, _ := r.zoning.ZoneOf(v, host)
+	zone, _ := r.Zoning.ZoneOf(v, host)
 	return valuesOf(r.name(v, zone, host).Records)
 }
 
 // denialsOf returns why an object may not use a host.
 func (r *reporter) denialsOf(c *claim.Claim, host string) (reasons []string) {
-	i := slices.IndexFunc(r.views.All, func(v *zones.View) bool { return r.isDenied(c, v, host) })
-	d, _ := r.decisionForHost(r.views.All[i], host)
-	for _, denial := range d.denied {
+	i := slices.IndexFunc(r.Views.All, func(v *zones.View) bool { return r.isDenied(c, v, host) })
+	d, _ := r.decisionForHost(r.Views.All[i], host)
+	for _, denial := range d.Denied {
 		if denial.Object == c.Ref {
 			reasons = append(reasons, denial.Why)
 		}
@@ -103,7 +104,7 @@ func (r *reporter) denialsOf(c *claim.Claim, host string) (reasons []string) {
 // requestersOf describes the objects that request names of an object in vain.
 func (r *reporter) requestersOf(c *claim.Claim) (reasons []string) {
 	for _, d := range r.defenses[c.Ref] {
-		reasons = append(reasons, d.requester.String()+" is not allowed to use "+d.host)
+		reasons = append(reasons, d.Requester.String()+" is not allowed to use "+d.Host)
 	}
 	slices.Sort(reasons)
 	return reasons
@@ -128,7 +129,7 @@ func valuesOf(records []Record) string {
 // joinDetails joins the reasons that no earlier one contains.
 func joinDetails(reasons []string) (joined string) {
 	for _, reason := range reasons {
-		joined = joinReasons(joined, reason)
+		joined = view.JoinReasons(joined, reason)
 	}
 	return joined
 }

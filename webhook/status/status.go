@@ -1,0 +1,48 @@
+// Package status tells users the state of each name, and the reasons. It changes no record: all its answers follow from a view.Knowledge.
+package status
+
+import (
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
+)
+
+// Judge describes the names of a Provider.
+type Judge struct {
+	*view.Provider
+	installation finding.Installation
+	survey       parallel.Fresh[survey]
+}
+
+// NewJudge returns the Judge of a Provider. The installation adds causes to the explanations of names.
+func NewJudge(p *view.Provider, installation finding.Installation) *Judge {
+	return &Judge{Provider: p, installation: installation}
+}
+
+// knowledge is a view.Knowledge with the examiner of its objects.
+type knowledge struct {
+	*view.Knowledge
+	examiner *finding.Examiner
+}
+
+func (j *Judge) knowledge() *knowledge {
+	k := j.Knowledge()
+	return &knowledge{k, finding.NewExaminer(j.installation, k.Rules, nil, k.Facts)}
+}
+
+// Examiner returns an examiner of all current objects. flags is nil if those of external-dns are unknown.
+func (j *Judge) Examiner(flags finding.Flags) *finding.Examiner {
+	return finding.NewExaminer(j.installation, j.Policy(), flags, j.Objects())
+}
+
+// Explain returns the state of a host name in each view that has a zone for it. It only examines the objects that request the name, so
+// it can be called for many names.
+func (j *Judge) Explain(host string) []Name {
+	return j.ExplainWith(host, finding.NewExaminer(j.installation, j.Policy(), nil, nil))
+}
+
+// ExplainWith is Explain with the result of Examiner.
+func (j *Judge) ExplainWith(host string, examiner *finding.Examiner) []Name {
+	k := &knowledge{j.Knowledge(), examiner}
+	return k.explain(host)
+}
