@@ -32,7 +32,7 @@ linters:
   settings:
     depguard:
       rules:
-        # The layers from top to bottom are config, extdns, view, policy, claim, backend and setting.
+        # The order of the layers is in webhook/layers_test.go.
         replaced:
           list-mode: lax
           deny:
@@ -44,42 +44,27 @@ linters:
         yaml:
           files: ["**/*.go", "!**/internal/yamltext/*.go", "!$test"]
           deny: [{pkg: github.com/goccy/go-yaml/parser, desc: "use internal/yamltext, which limits the input"}]
-        setting:
-          files: ["**/internal/setting/**", "!$test"]
-          list-mode: lax
-          allow: [github.com/spokedns/spokedns/internal/secret]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "setting is the lowest layer"}]
         backend:
           files: ["**/webhook/backend/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd]
+          allow: [$gostd, github.com/spokedns/spokedns/internal/ownername]
         backends:
           files: ["**/webhook/backend/*/*.go"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/claim, desc: "a backend works only with RRsets"}
-            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "a backend works only with RRsets"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a backend works only with RRsets"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a backend works only with RRsets"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a backend reads only its own Config"}
             - {pkg: sigs.k8s.io/external-dns, desc: "a backend must not depend on the types of external-dns"}
-        siblings:
-          files: ["**/webhook/backend/*/**/*.go", "**/webhook/backend/*/*.go", "!$test"]
+        kinds:
+          files: ["**/webhook/**/*.go", "!**/webhook/server/backendkind/*.go", "!$test"]
           list-mode: lax
-          allow:
-            - github.com/spokedns/spokedns/webhook/backend/apicall
-            - github.com/spokedns/spokedns/webhook/backend/internal
-            - github.com/spokedns/spokedns/webhook/backend/listing
-            - github.com/spokedns/spokedns/webhook/backend/rfc2136/internal
-          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "backends must not import each other"}]
-        clienttls:
-          files: ["**/webhook/backend/clienttls/*.go", "!$test"]
-          list-mode: strict
-          allow: [$gostd, github.com/spokedns/spokedns/internal/setting, github.com/spokedns/spokedns/internal/textfile]
-        program:
-          files: ["**/internal/program/*.go", "!$test"]
-          list-mode: lax
-          allow: [github.com/spokedns/spokedns/internal/grant, github.com/spokedns/spokedns/internal/secret, github.com/spokedns/spokedns/internal/plaintext]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "all programs import this package, so it must not import them"}]
+          allow: [github.com/spokedns/spokedns/webhook/backend/rfc2136/internal]
+          deny:
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/azuredns, desc: &kinds "only server/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/chain, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/clouddns, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/etcd, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/gandi, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/rfc2136, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/route53, desc: *kinds}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/zonefile, desc: *kinds}
         detect:
           files: ["**/ipcontroller/detect/**/*.go", "**/ipcontroller/detect/*.go", "!$test"]
           deny:
@@ -91,11 +76,6 @@ linters:
           allow: [github.com/spokedns/spokedns/internal/listwatch, github.com/spokedns/spokedns/internal/sleep]
           deny:
             - {pkg: github.com/spokedns/spokedns, desc: "a contract package must not depend on a program"}
-        listwatch:
-          files: ["**/listwatch/*.go", "!$test"]
-          list-mode: lax
-          allow: [github.com/spokedns/spokedns/internal/sleep]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "several programs import listwatch, so it must not import them"}]
         programs:
           files: ["**/webhook/**/*.go", "!$test"]
           list-mode: lax
@@ -104,11 +84,6 @@ linters:
           deny:
             - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
             - {pkg: github.com/spokedns/spokedns/zonecontroller, desc: "use zonesource/follow to read DNSZones"}
-        ownership:
-          files: ["**/internal/ownership/*.go", "!$test"]
-          list-mode: lax
-          allow: [github.com/spokedns/spokedns/internal/setting, github.com/spokedns/spokedns/internal/ownername]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "ownership works only with names and TXT values"}]
         page:
           files: ["**/ipcontroller/page/*.go", "!$test"]
           list-mode: lax
@@ -171,8 +146,6 @@ linters:
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/webhook/backend
-            - github.com/spokedns/spokedns/internal/setting
-            - github.com/spokedns/spokedns/webhook/backend/clienttls
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook, desc: "zonecontroller may import only the webhook's DNS packages"}
             - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
@@ -189,18 +162,9 @@ linters:
           deny:
             - {pkg: k8s.io/client-go, desc: "the caller reads the cluster and passes the keys and addresses"}
             - {pkg: sigs.k8s.io/controller-runtime, desc: "the caller reads the cluster and passes the keys and addresses"}
-        claim:
-          files: ["**/webhook/claim/*.go", "**/webhook/claim/**/*.go"]
-          deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
         zonesource:
           files: ["**/webhook/claim/zonesource/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
             - {pkg: github.com/spokedns/spokedns/internal/listwatch, desc: "zonesource/follow reads the objects and passes them"}
             - {pkg: k8s.io/client-go, desc: "zonesource/follow reads the objects and passes them"}
             - {pkg: log/slog, desc: "return the result, and let the caller log it"}
@@ -213,48 +177,30 @@ linters:
           files: ["**/webhook/policy/*.go", "!$test"]
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "policy does no I/O; the caller passes the claims"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
             - {pkg: k8s.io/client-go, desc: "policy does no I/O"}
             - {pkg: net/http, desc: "policy does no I/O"}
             - {pkg: os$, desc: "policy does no I/O"}
             - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         view:
           files: ["**/webhook/view/*.go", "!$test"]
-          list-mode: lax
-          allow: [github.com/spokedns/spokedns/webhook/backend/apicall]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
             - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "view must not depend on how claims are read"}
             - {pkg: github.com/spokedns/spokedns/webhook/claim/zonesource/follow, desc: "view must not depend on how DNSZones are read"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
-        publishing:
-          files: ["**/webhook/view/*/*.go", "!$test"]
-          deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a part must not know the Provider"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
         names:
           files: ["**/webhook/page/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
             - {pkg: k8s.io/client-go, desc: "the page renders only the data of its source"}
         extdns:
           files: ["**/webhook/extdns/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/internal/secret]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the protocol must not depend on a provider"}]
-        config:
-          files: ["**/webhook/config/*.go", "!$test"]
-          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}]
         commands:
-          files: ["**/webhook/command/*/*.go", "!$test"]
+          files: ["**/webhook/command/*/*.go", "!**/webhook/command/cli/*.go", "!$test"]
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/webhook/command/internal
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/server/backendkind may import backends"}
             - {pkg: github.com/spokedns/spokedns/webhook/command/, desc: "commands must not import each other"}
     errcheck:
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln, (io.Closer).Close]
