@@ -3,25 +3,19 @@ package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // maxSize is the size limit in bytes. A ConfigMap or Secret has at most 1 MiB.
 const maxSize = 16 << 20
-
-// Byte-order marks.
-const (
-	bomUTF8    = "\xEF\xBB\xBF"
-	bomUTF16LE = "\xFF\xFE"
-	bomUTF16BE = "\xFE\xFF"
-)
 
 // ErrUnfit is wrapped by errors about files that exist, but are not read because of their type or size.
 var ErrUnfit = errors.New("must be a plain file of at most 16 MiB")
@@ -61,24 +55,6 @@ func isShellPipe(path string) bool {
 
 // Decode converts a text to UTF-8 with Unix line ends. A text without a byte-order mark must be UTF-8 already.
 func Decode(text []byte) []byte {
-	if rest, found := bytes.CutPrefix(text, []byte(bomUTF8)); found {
-		text = rest
-	} else if rest, found := bytes.CutPrefix(text, []byte(bomUTF16LE)); found {
-		text = fromUTF16(rest, binary.LittleEndian)
-	} else if rest, found := bytes.CutPrefix(text, []byte(bomUTF16BE)); found {
-		text = fromUTF16(rest, binary.BigEndian)
-	}
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	if !bytes.Contains(text, []byte("\n")) { // line ends of old Macs
-		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
-	}
-	return text
-}
-
-func fromUTF16(text []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, len(text)/2)
-	for i := range units {
-		units[i] = order.Uint16(text[2*i:])
-	}
-	return []byte(string(utf16.Decode(units)))
+	text, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // it replaces invalid UTF-16, and so never fails
+	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 }

@@ -19,7 +19,6 @@ func TestRead(t *testing.T) {
 	for name, saved := range map[string]string{
 		"unchanged":                    text,
 		"CRLF":                         windows,
-		"CR, as on an old Mac":         strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-8 with a byte-order mark": "\uFEFF" + windows,
 		"UTF-16, little-endian":        inUTF16(windows, binary.LittleEndian),
 		"UTF-16, big-endian":           inUTF16(text, binary.BigEndian),
@@ -38,6 +37,15 @@ func TestRead(t *testing.T) {
 	}
 	if _, err := textfile.Read("/dev/zero"); err == nil || !strings.Contains(err.Error(), "/dev/zero: longer than 16 MiB") {
 		t.Errorf("an endless file: %v", err)
+	}
+}
+
+// Callers recognize other formats and encodings by their bytes.
+func TestBytesWithoutAMarkAreKept(t *testing.T) {
+	for _, text := range []string{"", "a", "Z\xfcrich\n", "\x1f\x8b\x00\r"} {
+		if got := textfile.Decode([]byte(text)); string(got) != text {
+			t.Errorf("%q becomes %q", text, got)
+		}
 	}
 }
 
