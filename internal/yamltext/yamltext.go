@@ -6,60 +6,56 @@
 package yamltext
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 )
 
-// maxMemory limits the estimated memory in bytes. A thousand views need a tenth of it.
-const maxMemory = 64 << 20
-
-// maxSize limits the text in bytes, because the estimate needs all its tokens.
+// maxSize limits the text in bytes, because the other limits need all its tokens.
 const maxSize = 4 << 20
 
 // Parse returns the syntax tree of a text, without comments.
 func Parse(text []byte) (*ast.File, error) {
-	if err := check(text); err != nil {
+	if len(text) > maxSize {
+		return nil, fmt.Errorf("the text has %d bytes: must be at most %d MiB", len(text), maxSize>>20)
+	}
+	tokens := lexer.Tokenize(string(text))
+	if err := checkNesting(tokens, maxPaths); err != nil {
 		return nil, err
 	}
 	const withoutComments parser.Mode = 0
-	return parser.ParseBytes(text, withoutComments)
+	file, err := parser.Parse(tokens, withoutComments)
+	if syntax, ok := errors.AsType[*yaml.SyntaxError](err); ok && strings.HasPrefix(syntax.Message, "invalid header option") {
+		// The parser's message quotes the rest of the line, which may be a secret.
+		syntax.Message = "a value that begins with | or > must be in quotes, or continue on the next line"
+	}
+	if err != nil {
+		return nil, err
+	}
+	return file, checkAliases(file)
 }
 
 // Unmarshal decodes a text with the library.
 func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) error {
-	if err := check(text); err != nil {
+	if _, err := Parse(text); err != nil {
 		return err
 	}
 	return yaml.UnmarshalWithOptions(text, into, options...)
 }
 
-func check(text []byte) error {
-	if len(text) > maxSize {
-		return fmt.Errorf("the text has %d bytes: must be at most %d MiB", len(text), maxSize>>20)
-	}
-	if _, tooDeep := estimate(string(text), maxMemory); tooDeep != nil {
-		return tooDeep
-	}
-	return nil
+// TooComplex is the error for a text that needs too much memory or time.
+type TooComplex struct {
+	Line int
+	Want string // how to simplify the text
 }
 
-// TooDeep is the error for a text that needs too much memory.
-type TooDeep struct {
-	Line   int
-	Levels int // nesting depth of lists and mappings at Line
-}
-
-// Error explains how to simplify the text.
-func (e *TooDeep) Error() string {
-	return fmt.Sprintf(
-		"line %d: too complex, %d levels deep: there must be fewer lists and mappings within each other, shorter keys above "+
-			"them, at most 10,000 keys in one mapping, and fewer aliases (*name) of what has aliases itself",
-		e.Line, e.Levels)
-}
+// Error returns the line and the advice.
+func (e *TooComplex) Error() string { return fmt.Sprintf("line %d: too complex: %s", e.Line, e.Want) }
 
 // Explain adds to a parser's error what is usually wrong: a tab or the indentation.
 func Explain(message string) string {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"pgregory.net/rapid"
 )
@@ -32,32 +33,48 @@ func keys(n int) string {
 	return b.String()
 }
 
-func TestTooDeep(t *testing.T) {
+// longKeys returns n mappings within each other, with keys that are just allowed. Each line begins with prefix.
+func longKeys(n int, prefix string) string {
+	var b strings.Builder
+	for i := range n {
+		b.WriteString(strings.Repeat(" ", i) + prefix + strings.Repeat("k", 1000) + ":\n")
+	}
+	return b.String()
+}
+
+func TestTooComplex(t *testing.T) {
+	deepList := strings.Repeat(strings.Repeat(" ", 100)+"- a\n", 10_000)
 	for name, c := range map[string]struct {
 		text string
-		line int // where the estimate reaches the limit
+		line int // where a limit is reached, or the first alias
 	}{
 		"brackets":                  {"a: 1\nb: " + strings.Repeat("[", 50_000), 2},
 		"brackets that are closed":  {strings.Repeat("[", 50_000) + strings.Repeat("]", 50_000), 1},
 		"braces":                    {strings.Repeat("{a: ", 50_000), 1},
 		"dashes":                    {strings.Repeat("- ", 50_000) + "a", 1},
-		"a long key":                {strings.Repeat("k", 100_000) + ":\n" + strings.Repeat("- a\n", 10_000), 325},
+		"a long key":                {strings.Repeat("k", 100_000) + ":\n" + strings.Repeat("- a\n", 10_000), 1},
 		"a long key in brackets":    {"{" + strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a, ", 10_000) + "]}", 1},
-		"a long key with an anchor": {"&a " + strings.Repeat("k", 100_000) + ":\n" + strings.Repeat(" - a\n", 10_000), 325},
-		"a hundred thousand keys":   {keys(100_000), 11_300},
-		"aliases of aliases":        {nestedAliases(9), 6},
+		"a long key with an anchor": {"&a " + strings.Repeat("k", 100_000) + ":\n" + strings.Repeat(" - a\n", 10_000), 1},
+		"long keys":                 {longKeys(100, "") + deepList, 385},
+		"long keys with anchors":    {longKeys(100, "&a ") + deepList, 335},
+		"long keys in brackets":     {strings.Repeat("{"+strings.Repeat("k", 1000)+": ", 100) + "[" + strings.Repeat("a, ", 10_000), 1},
+		"a hundred thousand keys":   {keys(100_000), 10_001},
+		"aliases of aliases":        {nestedAliases(9), 2},
+		"aliases after a star":      {"a: *.shop\n" + nestedAliases(9), 3},
+		"aliases after a cycle":     {"a: &a [*a]\n" + nestedAliases(9), 3},
+		"aliases in a second part":  {"a: 1\n---\n" + nestedAliases(9), 4},
 	} {
 		minLine, maxLine := c.line*9/10, c.line*11/10 // a tolerance of 10 %
 		if c.line < 10 {
 			minLine, maxLine = c.line, c.line
 		}
 
-		var deep *TooDeep
+		var refusal *TooComplex
 		_, err := Parse([]byte(c.text))
-		if !errors.As(err, &deep) || deep.Line < minLine || deep.Line > maxLine {
-			t.Errorf("%s: %v; want line %d", name, err, c.line)
+		if !errors.As(err, &refusal) || refusal.Line < minLine || refusal.Line > maxLine {
+			t.Fatalf("%s: %.300v; want line %d", name, err, c.line)
 		}
-		if err := Unmarshal([]byte(c.text), new(any)); !errors.As(err, &deep) {
+		if err := Unmarshal([]byte(c.text), new(any)); !errors.As(err, &refusal) {
 			t.Errorf("%s: decoded, %v", name, err)
 		}
 	}
@@ -87,6 +104,7 @@ func TestRealisticFiles(t *testing.T) {
 		"in a block scalar": "a: |\n  " + brackets + "\nb: >\n  " + brackets,
 		"inside a word":     "a: x" + brackets,
 		"ten thousand keys": keys(10_000),
+		"a URL in braces":   "a: &a {url: https://example.org/?a=b}\nb: *a",
 		"nothing":           "",
 	} {
 		if err := Unmarshal([]byte(text), new(any)); err != nil {
@@ -107,8 +125,8 @@ func TestOwnFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, deep := estimate(string(text), maxMemory/100); deep != nil {
-			t.Errorf("%s needs %d: %v", file, got, deep)
+		if err := checkNesting(lexer.Tokenize(string(text)), maxPaths/100); err != nil {
+			t.Errorf("%s: %v", file, err)
 		}
 	}
 }
@@ -122,10 +140,9 @@ func (w *pathBytes) Visit(n ast.Node) ast.Visitor {
 	return w
 }
 
-// checkEstimate reports an error if the parser needs much more memory for a text than estimated.
-func checkEstimate(t interface{ Errorf(string, ...any) }, text string) {
-	got, deep := estimate(text, 1<<20)
-	if deep != nil {
+// checkPathLimit reports an error if a text passes a limit that is much lower than what the parser needs for its paths.
+func checkPathLimit(t interface{ Errorf(string, ...any) }, text string) {
+	if _, err := Parse([]byte(text)); err != nil {
 		return
 	}
 	tree, err := parser.ParseBytes([]byte(text), 0)
@@ -139,8 +156,8 @@ func checkEstimate(t interface{ Errorf(string, ...any) }, text string) {
 		}
 	}
 	margin := 10*len(text) + 100 // harmless, because it grows only linearly with the text
-	if int(all) > 2*got+margin {
-		t.Errorf("estimated %d bytes, the parser's paths need %d: %q", got, all, text)
+	if limit := (int(all) - margin) / 2; limit > 0 && checkNesting(lexer.Tokenize(text), limit) == nil {
+		t.Errorf("passes a limit of %d bytes, but the parser's paths need %d: %q", limit, all, text)
 	}
 }
 
@@ -157,7 +174,7 @@ func trees(depth int) *rapid.Generator[any] {
 	)
 }
 
-func TestEstimate(t *testing.T) {
+func TestPathLimit(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		tree := trees(5).Draw(r, "tree")
 		flow := rapid.Bool().Draw(r, "flow")
@@ -166,16 +183,16 @@ func TestEstimate(t *testing.T) {
 		if err != nil {
 			r.Fatal(err)
 		}
-		checkEstimate(r, string(text))
+		checkPathLimit(r, string(text))
 	})
 }
 
-func FuzzEstimate(f *testing.F) {
+func FuzzPathLimit(f *testing.F) {
 	for _, text := range []string{
 		"a: &x [b, {c: d}]\ne: *x\n", "? a\n: b\n", "- - a: b\n    c: d\n  - e\n", "a:\n- b\nc: |\n  d: [\n", "--- \na\n---\n- b",
 		"&a bbbbbbbbbbbbbbbb:\n - c\n - d\n", "{a: b, ? c : d}", "]]}}a: b", strings.Repeat("k", 99) + ":",
 	} {
 		f.Add(text)
 	}
-	f.Fuzz(func(t *testing.T, text string) { checkEstimate(t, text) })
+	f.Fuzz(func(t *testing.T, text string) { checkPathLimit(t, text) })
 }
