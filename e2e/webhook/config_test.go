@@ -290,18 +290,7 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 	status, stdout, stderr = run(good+"rails: {maxDeleteShare: 3}\ncolor: red\n", "--check")
 	//nolint:lll // the output as it is printed
 	want := `spokedns: config.yaml:5:25: rails.maxDeleteShare: "3": must be a fraction above 0 and up to 1, like 0.5 for half of the names
-     3 |   zones: [example.org]
-     4 |   backend: {etcd: {endpoints: ["http://127.0.0.1:2379"], username: u, password: (redacted)}}
->    5 | rails: {maxDeleteShare: 3}
-       |                         ^
-     6 | color: (redacted)
-
 config.yaml:6:1: color: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, heartbeat, rails, failover, externalDNS, server, kubernetes, log
-     4 |   backend: {etcd: {endpoints: ["http://127.0.0.1:2379"], username: u, password: (redacted)}}
-     5 | rails: {maxDeleteShare: 3}
->    6 | color: (redacted)
-       | ^
-
 2 mistakes
 `
 	if stderr != want || status != 1 || stdout != "" {

@@ -184,11 +184,9 @@ func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) set
 	}
 	tree, err := parse(src)
 	if syntax, ok := errors.AsType[*yaml.SyntaxError](err); ok {
-		pos := syntax.Token.Position
-		return nil, Mistakes{{
-			Setting: &setting.Error{Want: "not valid YAML: " + yamltext.Explain(syntax.Message)}, File: name,
-			Line: pos.Line, Column: pos.Column, Excerpt: excerpt(kinds.concealedLines(src), pos.Line, pos.Column),
-		}}
+		// The error's own text quotes lines of the file, which can have secrets.
+		pos, want := syntax.Token.Position, "not valid YAML: "+yamltext.Explain(syntax.Message)
+		return nil, Mistakes{{Setting: &setting.Error{Want: want}, File: name, Line: pos.Line, Column: pos.Column}}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -206,7 +204,7 @@ func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) set
 	}
 	f.Spelling = spellingOf(f)
 	f.restrictPublicViews()
-	if err := d.mistakes(name, src, f); err != nil {
+	if err := d.mistakes(name, f); err != nil {
 		return nil, err
 	}
 	return f, nil

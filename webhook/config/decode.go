@@ -104,7 +104,7 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 	seq, ok := node.(*ast.SequenceNode)
 	if !ok {
 		value := ""
-		if takesText(dst.Type()) { // text in the place of structs is not shown, as in the excerpts of the file
+		if takesText(dst.Type()) { // text in the place of structs may be a secret
 			value = text(node)
 		}
 		d.fail(node.GetToken().Position, path, value, "must be a list, like [a, b]")
@@ -127,6 +127,17 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 		d.value(fieldPath, item, out.Index(i))
 	}
 	dst.Set(out)
+}
+
+// takesText reports whether the values of type t, or the elements of a list or mapping of type t, are text and not structs.
+func takesText(t reflect.Type) bool {
+	if setting.IsText(t) {
+		return true
+	}
+	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		return takesText(t.Elem())
+	}
+	return t.Kind() != reflect.Struct
 }
 
 // section decodes the settings of a backend: a mapping whose only key is the kind.

@@ -16,8 +16,7 @@ import (
 type Mistake struct {
 	Setting      *setting.Error
 	File         string
-	Line, Column int    // from 1; 0 if the setting has no position in the file
-	Excerpt      string // the line with its neighbors, and a mark below the column
+	Line, Column int // from 1; 0 if the setting has no position in the file
 }
 
 // Error returns, for example, `config.yaml:12:9: views[0].zones[1]: "-": must be a domain name`.
@@ -58,23 +57,18 @@ func (m Mistakes) Unwrap() []error {
 	return out
 }
 
-// Explain describes an error for a terminal, including the lines of the file that contain mistakes.
+// Explain describes an error for a terminal. It counts the mistakes if there are several.
 func Explain(err error) string {
-	var all Mistakes
-	if !errors.As(err, &all) {
+	all, ok := errors.AsType[Mistakes](err)
+	switch {
+	case !ok:
 		return err.Error()
+	case len(all) > maxShown:
+		return fmt.Sprintf("%v\n%d mistakes, of which these are the first %d", all[:maxShown], len(all), maxShown)
+	case len(all) > 1:
+		return fmt.Sprintf("%v\n%d mistakes", all, len(all))
 	}
-	var b strings.Builder
-	for _, m := range all[:min(len(all), maxShown)] {
-		fmt.Fprintf(&b, "%s\n%s\n", m.Error(), m.Excerpt)
-	}
-	switch n := len(all); {
-	case n > maxShown:
-		fmt.Fprintf(&b, "%d mistakes, of which these are the first %d\n", n, maxShown)
-	case n > 1:
-		fmt.Fprintf(&b, "%d mistakes\n", n)
-	}
-	return strings.TrimRight(b.String(), "\n")
+	return all.Error()
 }
 
 // decodeFailure is a mistake found while decoding.
@@ -86,15 +80,13 @@ type decodeFailure struct {
 
 // mistakes merges the errors of decoding and validation. It skips validation errors of fields that could not be decoded, because they would
 // report the same mistake twice.
-func (d *decoder) mistakes(name string, src []byte, f *File) error {
-	lines := d.kinds.concealedLines(src)
+func (d *decoder) mistakes(name string, f *File) error {
 	var out Mistakes
 	add := func(pos *token.Position, e *setting.Error) {
 		m := &Mistake{Setting: e, File: name}
 		if pos != nil {
 			m.Line = pos.Line
 			m.Column = pos.Column
-			m.Excerpt = excerpt(lines, pos.Line, pos.Column)
 		}
 		out = append(out, m)
 	}
@@ -180,52 +172,4 @@ func settingErrors(err error) []*setting.Error {
 		return []*setting.Error{e}
 	}
 	return []*setting.Error{{Want: err.Error()}}
-}
-
-// concealedLines returns the lines of a configuration without secrets.
-func (k Kinds) concealedLines(src []byte) []string {
-	return strings.Split(strings.TrimRight(k.conceal(string(src)), "\n"), "\n")
-}
-
-// maxLineWidth is the maximum length of a line in an excerpt, in characters.
-const maxLineWidth = 160
-
-// excerpt returns a line with its neighbors, and a mark below the column.
-func excerpt(lines []string, line, column int) string {
-	var b strings.Builder
-	from := 0
-	markIndent := max(0, column-1)
-	if column > maxLineWidth { // show the part around the column
-		from = column - maxLineWidth/2
-		markIndent = maxLineWidth / 2
-	}
-	const linesBefore, linesAfter = 2, 1
-	first := max(1, line-linesBefore)
-	last := min(line+linesAfter, len(lines))
-	for n := first; n <= last; n++ {
-		sign := ' '
-		if n == line {
-			sign = '>'
-		}
-		fmt.Fprintf(&b, "%c %4d | %s\n", sign, n, clipLine(strings.TrimRight(lines[n-1], "\r"), from))
-		if n == line {
-			fmt.Fprintf(&b, "       | %s^\n", strings.Repeat(" ", markIndent))
-		}
-	}
-	return b.String()
-}
-
-// clipLine returns at most maxLineWidth characters of a line, beginning at index from. An ellipsis marks each cut.
-func clipLine(line string, from int) string {
-	all := []rune(line)
-	begin := min(from, len(all))
-	end := min(from+maxLineWidth, len(all))
-	text := string(all[begin:end])
-	if from > 0 {
-		text = "…" + text
-	}
-	if len(all) > from+maxLineWidth {
-		text += "…"
-	}
-	return text
 }

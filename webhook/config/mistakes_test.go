@@ -231,6 +231,7 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 			[]string{"config.yaml: line 2: too complex"},
 		},
 		{"a reserved character", good + "log: {level: @}\n", []string{`config.yaml:2:14: not valid YAML: '@' is a reserved character`}},
+		{"a value like a block", good + "log:\n  level: >info\n", []string{"not valid YAML: a value that begins with | or > must be in quotes"}},
 		{"two documents", good + "---\n" + good, []string{"config.yaml: line 3: a second document begins; there must be only one"}},
 		{"an undefined alias as views", "views: *none\n", []string{"views"}},
 		{"a circular alias", "views: &a\n- *a\n", []string{"views"}},
@@ -282,14 +283,9 @@ func TestMistakesUnwrapToSettings(t *testing.T) {
 	}
 }
 
-func TestExplainShowsTheLines(t *testing.T) {
+func TestExplainShowsPositionFieldAndValue(t *testing.T) {
 	_, err := decode("# comment\nlog:\n  level: loud\n" + good)
-	want := `config.yaml:3:10: log.level: "loud": must be debug, info, warn or error
-     1 | # comment
-     2 | log:
->    3 |   level: loud
-       |          ^
-     4 | views: [{name: public, zones: [example.org], backend: {memory: {}}}]`
+	want := `config.yaml:3:10: log.level: "loud": must be debug, info, warn or error`
 	if got := config.Explain(err); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
@@ -315,7 +311,6 @@ func TestALongLineIsShownInPart(t *testing.T) {
 	}
 
 	checkOnlyFirstMistakesAreShown(t)
-	checkMarkInShortenedLine(t)
 }
 
 func checkOnlyFirstMistakesAreShown(t *testing.T) {
@@ -330,19 +325,7 @@ func checkOnlyFirstMistakesAreShown(t *testing.T) {
 	}
 }
 
-func checkMarkInShortenedLine(t *testing.T) {
-	t.Helper()
-	_, err := decode("log: {format: " + strings.Repeat(" ", 500) + "loud}\n" + good)
-	lines := strings.Split(config.Explain(err), "\n")
-	const sourceLine, markLine = 1, 2
-	const extraBytes = len("…") - 1 // the ellipsis has several bytes, but takes one column
-	isMarked := len(lines) > markLine && strings.Index(lines[sourceLine], "loud")-extraBytes == strings.Index(lines[markLine], "^")
-	if !isMarked {
-		t.Errorf("the mark is not below the mistake:\n%s", strings.Join(lines, "\n"))
-	}
-}
-
-func TestOnlyTheSecretIsLeftOut(t *testing.T) {
+func TestExplainCountsTheMistakes(t *testing.T) {
 	_, err := decode(inBackend(`
     shelf:
       password: hush
@@ -351,35 +334,10 @@ func TestOnlyTheSecretIsLeftOut(t *testing.T) {
       servers: [s]
 `))
 	want := `config.yaml:7:7: views[0].backend.shelf.colour: unknown setting; known are servers, timeout, retries, password, tls
-     5 |     shelf:
-     6 |       password: (redacted)
->    7 |       colour: (redacted)
-       |       ^
-     8 |       key:
-
 config.yaml:8:7: views[0].backend.shelf.key: unknown setting; known are servers, timeout, retries, password, tls
-     6 |       password: (redacted)
-     7 |       colour: (redacted)
->    8 |       key:
-       |       ^
-     9 |       servers: [s]
-
 2 mistakes`
 	if got := config.Explain(err); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
-	}
-}
-
-func TestWronglyIndentedSettingsAreShownWithoutSecrets(t *testing.T) {
-	for src, want := range map[string]string{
-		"views:\n  - name: a\n    zones: [example.org]\n     ttl: 1m\n":        "ttl: 1m",
-		"views:\n  - name: a\n    zones: [example.org]\n   ttl: 1m\n":          "ttl: 1m",
-		inBackend("\n    shelf:\n      servers: [s]\n       password: hush\n"): "password: (redacted)",
-		inBackend("\n    shelf:\n      password: 'a'\n       timeout: hush\n"): "timeout: (redacted)",
-	} {
-		if _, err := decode(src); err == nil || !strings.Contains(config.Explain(err), want) {
-			t.Errorf("%v: want %s in the lines of\n%s", err, want, src)
-		}
 	}
 }
 
@@ -406,6 +364,18 @@ func TestSecretsAreNeverShown(t *testing.T) {
 		"below":                  inBackend("\n    shelf:\n      tls:\n        secretKey: x\n        secret_key: " + secret + "\n"),
 		"in invalid YAML":        "views:\n- password: " + secret + "\n  zones: [\n",
 		"an unknown secret":      good + "log: {level: 1, clientSecret: " + secret + "}\n",
+		"indented too far":       inBackend("\n    shelf:\n      servers: [s]\n       password: " + secret + "\n"),
+		"below a quoted secret":  inBackend("\n    shelf:\n      password: 'a'\n       timeout: " + secret + "\n"),
+		"twice":                  inBackend("{shelf: {password: " + secret + ", password: " + secret + "}}"),
+		"with an open quote":     inBackend(`{shelf: {password: "` + secret),
+		"with a wrong escape":    inBackend(`{shelf: {password: "\q` + secret + `"}}`),
+		"like an alias":          inBackend("{shelf: {password: *" + secret + " }}"),
+		"like an anchor":         inBackend("{shelf: {password: &" + secret + " }}"),
+		"like a tag":             inBackend("{shelf: {password: !!" + secret + " }}"),
+		"like a block":           inBackend("\n    shelf:\n      password: |" + secret + "\n"),
+		"like a folded block":    inBackend("\n    shelf:\n      password: >" + secret + "\n"),
+		"like a directive":       inBackend("\n    shelf:\n      password: %" + secret + "\n"),
+		"without a space":        inBackend("{shelf: {password:" + secret + "}}"),
 		"a secret of wrong kind": inBackend("\n    shelf: {password: [" + secret + "]}\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
