@@ -142,7 +142,7 @@ ARCH     := $(shell go env GOARCH)
 .PHONY: images
 images: ## Build the images into bin/images (ONLY=webhook; REGISTRY=host/path; ARCH="amd64 arm64"; PUSH=1: push them)
 	$(call heading,images)
-	@cd e2e && go run ./release/images/make -programs '$(ONLY)' -registry '$(REGISTRY)' -arch '$(ARCH)' $(if $(PUSH),-push)
+	@cd release && go run ./images/make -programs '$(ONLY)' -registry '$(REGISTRY)' -arch '$(ARCH)' $(if $(PUSH),-push)
 
 # $(call given,ARCH) is the value of a variable, unless that is this file's default.
 given = $(if $(filter-out file,$(origin $(1))),$($(1)))
@@ -156,7 +156,7 @@ deploy: ## Push the images that your values need, install or upgrade the chart, 
 ## VALUES="a.yaml b.yaml"; CONTEXT=name: of kubectl; NAMESPACE=dns; RELEASE=dns
 ## REGISTRY=host/path: instead of that in the values; ARCH=arm64: instead of those of the pods' nodes
 	@[ -e bin/deploy ] || echo 'The first start compiles the installer, which takes about two minutes.'
-	@go build -C e2e -o ../bin/deploy ./release/deploy
+	@go build -C release -o ../bin/deploy ./deploy
 	@exec bin/deploy -context '$(CONTEXT)' -namespace '$(NAMESPACE)' -release '$(RELEASE)' \
 	  -registry '$(call given,REGISTRY)' -arch '$(call given,ARCH)' $(VALUES)
 
@@ -165,7 +165,7 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 dist: .tools/helm ## Build the programs, images and charts of a release into dist/
 ## VERSION=1.2.3; REGISTRY=host/path; PLATFORMS=linux/amd64; PUSH=1: push the images and charts
 	$(call heading,release)
-	@cd e2e && go run ./release/dist/make -version '$(VERSION)' -platforms '$(PLATFORMS)' -registry '$(REGISTRY)' $(if $(PUSH),-push)
+	@cd release && go run ./dist/make -version '$(VERSION)' -platforms '$(PLATFORMS)' -registry '$(REGISTRY)' $(if $(PUSH),-push)
 
 # Tests spend some time waiting, so more packages run in parallel than there are cores.
 PARALLEL := -p $$(($$(nproc) + 1))
@@ -248,6 +248,7 @@ e2e: tools packages build ## Run the suites of end-to-end tests (AREA=zones: onl
 	@failed=; suite() { \
 	  printf '\033[1m==> suite %s\033[0m\n' $$1; SECONDS=0; \
 	  ($(E2E) $(PARALLEL) "$${@:2}" ./$$1/...) || failed+=" $$1"; \
+	  [ $$1 != release ] || go test -C release -vet=off -count=1 -timeout 45m ./... || failed+=" $$1"; \
 	  echo "    suite $$1 took $$SECONDS s"; \
 	}; $(foreach area,$(call areas,e2e,Test),suite $(area) $(SKIP_$(area));) \
 	[ -z "$$failed" ] || { echo "to repeat the suites that have failed: make e2e AREA='$${failed# }'" >&2; exit 1; }
@@ -279,15 +280,17 @@ PROMISED := ipcontroller/wanip corednsconfig/api/v1alpha1 zonecontroller/api/v1a
 .PHONY: check-api
 check-api: .tools/apidiff ## Check that the three Go packages for users are compatible with the last release
 	$(call heading,exported API)
-	@GOGC=400 e2e/scripts/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/release/dist/last.go)" $(PROMISED)
+	@GOGC=400 e2e/scripts/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' release/dist/last.go)" $(PROMISED)
 
 .PHONY: check
 check: export GOGC := 300
 check: .tools/$(LINT) check-api ## Check the API, formatting, linter rules and go.mod files (GOVULNDB=URL: also known vulnerabilities)
 	$(call heading,check)
 	@go mod tidy -diff
+	@cd release && go mod tidy -diff
 	@cd e2e && go mod tidy -diff
 	@go vet ./... && .tools/$(LINT) run ./...
+	@cd release && go vet ./... && ../.tools/$(LINT) run ./...
 	@cd e2e && go vet ./... && ../.tools/$(LINT) run ./...
 ifdef GOVULNDB
 	@$(MAKE) govulncheck
@@ -299,14 +302,14 @@ govulncheck: ## Check for known vulnerabilities (GOVULNDB=URL: use another datab
 
 .PHONY: fmt
 fmt: .tools/$(LINT) ## Format the code
-	@.tools/$(LINT) fmt ./... && cd e2e && ../.tools/$(LINT) fmt ./...
+	@.tools/$(LINT) fmt ./... && cd release && ../.tools/$(LINT) fmt ./... && cd ../e2e && ../.tools/$(LINT) fmt ./...
 
 .PHONY: generate
 generate: .tools/controller-gen ## Regenerate the reference documentation, the CRDs and the generated files of the charts
 	@go generate ./...
 	@.tools/controller-gen object crd paths=./corednsconfig/api/v1alpha1 output:crd:dir=corednsconfig/api/v1alpha1
 	@.tools/controller-gen object crd paths=./zonecontroller/api/v1alpha1 output:crd:dir=zonecontroller/api/v1alpha1
-	@cd e2e && go run ./charts/generate
+	@cd release && go run ./generate
 
 .PHONY: screenshots
 screenshots: packages ## Regenerate the screenshots in docs/images

@@ -18,7 +18,7 @@ jobs:
       - uses: docker/login-action@c94ce9fb468520275223c153574b00df6fe4bcc9 # v3.7.0
         with: {registry: ghcr.io, username: "${{ github.actor }}", password: "${{ github.token }}"}
       - run: make dist VERSION="${GITHUB_REF_NAME#v}" REGISTRY="ghcr.io/${GITHUB_REPOSITORY,,}" PUSH=1
-      - run: e2e/release/dist/flatten dist bin/assets
+      - run: release/dist/flatten dist bin/assets
       - run: |
           xargs --max-args=1 cosign sign --yes <dist/pushed
           cosign sign-blob --yes --bundle bin/assets/SHA256SUMS.sigstore.json bin/assets/SHA256SUMS

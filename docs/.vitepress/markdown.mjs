@@ -23,7 +23,7 @@ function unchangedAnchors(md) {
   })
 }
 
-// The words after the language are explained in e2e/manual/block.go.
+// The words after the language are explained in release/manual/block.go.
 function codeBlocks(md) {
   wrapRule(md, 'fence', (token, render) => {
     const [language, directive, name] = token.info.trim().split(/\s+/)

@@ -11,8 +11,8 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // snippet is a values file that a page shows.

@@ -15,8 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/yaml"
 
-	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/images"
 )
 
 // namespace is the namespace of all releases.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/chartdoc"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // runbooks are the pages of docs/runbooks, by alert; the list of them is "README".

@@ -13,8 +13,8 @@ import (
 	"helm.sh/helm/v4/pkg/action"
 	helmvalues "helm.sh/helm/v4/pkg/cli/values"
 
-	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/chartdoc"
 )
 
 func chartNames(t *testing.T) (names []string) {

@@ -12,8 +12,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // documented returns the YAML blocks of the pages in docs/landscape that contain the text.

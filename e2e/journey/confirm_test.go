@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/e2e/release/dist"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/dist"
 )
 
 // confirm runs `spokedns confirm` with a kubeconfig, and returns its output.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // pages returns the text of all pages, by path.

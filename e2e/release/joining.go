@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/spokedns/spokedns/e2e/release/images"
+	"github.com/spokedns/spokedns/release/images"
 )
 
 // WithJoining returns the scenario of Center with corednsconfig.join. Its listed clusters remain.

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // installsIntoLocalCluster runs the section "A local test cluster" of docs/demo.md verbatim. It skips `make images` and `make cluster`,

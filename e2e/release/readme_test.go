@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/release"
-	"github.com/spokedns/spokedns/e2e/release/images"
+	"github.com/spokedns/spokedns/release/images"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // TestReadme follows the README in a new cluster, from the values to a name in DNS.

@@ -13,8 +13,8 @@ import (
 
 	ociregistry "github.com/google/go-containerregistry/pkg/registry"
 
-	"github.com/spokedns/spokedns/e2e/release/dist"
-	"github.com/spokedns/spokedns/e2e/release/images"
+	"github.com/spokedns/spokedns/release/dist"
+	"github.com/spokedns/spokedns/release/images"
 )
 
 // publish pushes the releases to a registry that only the host and the cluster reach. The node uses it as a mirror of images.Registry.

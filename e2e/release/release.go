@@ -17,11 +17,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/e2e/release/dist"
-	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
 	"github.com/spokedns/spokedns/internal/pki"
+	"github.com/spokedns/spokedns/release/dist"
+	"github.com/spokedns/spokedns/release/images"
 )
 
 // Environment is a cluster with external DNS servers. To start it, call Build, StartCluster and StartServers in this order.

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/e2e/release"
-	"github.com/spokedns/spokedns/e2e/release/dist"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
+	"github.com/spokedns/spokedns/release/dist"
 )
 
 // TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names

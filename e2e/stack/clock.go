@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/release/checkout"
 )
 
 // Clock is the adjustable wall clock of programs that ProgramWithClock has built.
@@ -71,7 +73,7 @@ func follow(file string) {
 // of Go, because files of a toolchain cannot be overlaid.
 func ProgramWithClock(ctx context.Context, name string) (string, error) {
 	path := filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock")
-	return build(ctx, name, path, func(cmd *exec.Cmd) (done func(), err error) {
+	return checkout.Build(ctx, name, path, func(cmd *exec.Cmd) (done func(), err error) {
 		return usePatchedGo(ctx, cmd)
 	})
 }

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/e2e/stack/checkout"
+	"github.com/spokedns/spokedns/release/checkout"
 )
 
 // Stack is a set of processes that are stopped together.
@@ -196,13 +196,10 @@ func Root() string { return checkout.Root() }
 const RareGC = "GOGC=400"
 
 // Tool is the path of a program that `make tools` built, "etcd" for example.
-func Tool(name string) (string, error) {
-	path := filepath.Join(Root(), ".tools", name)
-	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("%s is missing: run `make tools`: %w", name, err)
-	}
-	return path, nil
-}
+func Tool(name string) (string, error) { return checkout.Tool(name) }
+
+// Program builds one of our programs from this checkout, unless it is up to date, and returns its path.
+func Program(ctx context.Context, name string) (string, error) { return checkout.Program(ctx, name) }
 
 // System returns the path of an installed program. It searches PATH and the sbin directories.
 func System(name, debianPackage string) (string, error) {

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/e2e/release"
-	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
+	"github.com/spokedns/spokedns/release/images"
 )
 
 // The addresses in the examples of the center. They exist only in the nodes' network namespaces.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // reader follows a tutorial of the manual: it runs the blocks with the directive "run", and compares the outputs that the page shows.

@@ -6,9 +6,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/spokedns/spokedns/e2e/release/dist"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/release/dist"
 )
 
 // newNames has the times until DNS answers new names, and the total CPU time for them.

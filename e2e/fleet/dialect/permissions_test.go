@@ -18,9 +18,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
-	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
-	"github.com/spokedns/spokedns/e2e/release/dist"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/chartdoc"
+	"github.com/spokedns/spokedns/release/dist"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	helmvalues "helm.sh/helm/v4/pkg/cli/values"
 	"sigs.k8s.io/yaml"
 
-	"github.com/spokedns/spokedns/e2e/manual"
-	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/images"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // outputTimeout is generous, for busy machines.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/release/manual"
 )
 
 // tour returns the pages in the order in which the test follows them. Each continues with what the earlier ones have left.

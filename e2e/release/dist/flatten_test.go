@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 func TestFlatReleaseHasChecksumsForAllItsFiles(t *testing.T) {
@@ -22,7 +24,7 @@ func TestFlatReleaseHasChecksumsForAllItsFiles(t *testing.T) {
 func verifyFlat(t *testing.T, dir string) []string {
 	t.Helper()
 	flat := filepath.Join(t.TempDir(), "assets")
-	run(t, "", "./flatten", dir, flat)
+	run(t, stack.Root(), "release/dist/flatten", dir, flat)
 	out := run(t, flat, "env", "LC_ALL=C", "sha256sum", "--check", "--strict", "SHA256SUMS")
 	verified := strings.Fields(strings.ReplaceAll(out, ": OK", ""))
 	wantFiles := len(verified) + 1 // SHA256SUMS does not list itself
