@@ -20,14 +20,6 @@ type Rules struct {
 	ClusterDNS []netip.Addr
 	// ClusterDomain is the cluster's domain, if known. The zones of the kubernetes plugin are always included.
 	ClusterDomain string
-	// Plugins has no effect.
-	//
-	// Deprecated: a Corefile is tested with CoreDNS itself before it is written.
-	Plugins []string
-	// Migration has no effect.
-	//
-	// Deprecated: unit tests check that kubeadm and Cluster API can migrate all blocks that are written.
-	Migration bool
 }
 
 // Check finds mistakes in a Corefile without running CoreDNS. The error joins one *Fault per mistake (see [Faults]).

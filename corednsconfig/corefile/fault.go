@@ -28,14 +28,6 @@ const (
 	Bind Reason = "Bind"
 	// Missing: a specified zone is in no block.
 	Missing Reason = "Missing"
-	// Plugin is not used any more.
-	//
-	// Deprecated: see [Rules].
-	Plugin Reason = "Plugin"
-	// Option is not used any more.
-	//
-	// Deprecated: see [Rules].
-	Option Reason = "Option"
 	// ClusterDomain: a specified zone overlaps with the cluster's own domain.
 	ClusterDomain Reason = "ClusterDomain"
 	// Zone: a specified zone is not a valid domain name, or is specified twice.
@@ -48,10 +40,6 @@ const (
 	Shadow Reason = "Shadow"
 	// Bypass: some queries for a specified zone do not reach its block.
 	Bypass Reason = "Bypass"
-	// Migration is not used any more.
-	//
-	// Deprecated: see [Rules].
-	Migration Reason = "Migration"
 	// NoDefault: there is no default block with the port and bind addresses that ours need.
 	NoDefault Reason = "NoDefault"
 	// Unproven: the edit might have changed other parts of the file. This is a bug in this package; nothing was

@@ -76,10 +76,6 @@ type ZoneConfig struct {
 	DNSSECPolicy  string     // in the server's configuration; empty: not signed
 	// UpdateKeys are the keys of other programs on a primary. All their names must be full and canonical.
 	UpdateKeys []v1alpha1.UpdateKey
-	// Floor is ignored.
-	//
-	// Deprecated: the content of a primary is kept, whatever its serial. Raise the serial by an update.
-	Floor uint32
 }
 
 // Content returns the whole content of a zone, including its SOA and NS.
