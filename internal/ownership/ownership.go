@@ -76,23 +76,6 @@ func New(c Config) Registry {
 // Owner returns the owner ID of the external-dns.
 func (r Registry) Owner() string { return r.owner }
 
-// Owns reports whether the external-dns owns a record. texts must look up the TXT record with the given name and the record's set
-// identifier, and return its values, or nil if it does not exist.
-//
-// It returns false if the owner is unknown: the ownership record is encrypted, has the format from before external-dns v0.12, or the
-// registry is not in the zone.
-func (r Registry) Owns(name, typ string, texts func(name string) []string) bool {
-	if r.OwnsAllRecords() {
-		return true
-	}
-	return r.UsesTXTRecords() && r.Marks(name, typ, texts)
-}
-
-// Marks reports whether an ownership record says that the external-dns owns a record. It does not depend on the kind of registry.
-func (r Registry) Marks(name, typ string, texts func(name string) []string) bool {
-	return slices.ContainsFunc(texts(r.TextName(name, typ)), func(text string) bool { return Of(text) == r.owner })
-}
-
 // UsesTXTRecords reports whether the external-dns stores owners in TXT records (--registry=txt).
 func (r Registry) UsesTXTRecords() bool { return r.kind == "txt" }
 

@@ -2,6 +2,7 @@ package ownership_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +16,11 @@ import (
 // zone contains the values of TXT records, by name.
 type zone map[string][]string
 
-func (z zone) texts(name string) []string { return z[name] }
+// isOwned combines the answers of a registry as its callers do.
+func (z zone) isOwned(r ownership.Registry, name, typ string) bool {
+	namesOwner := func(text string) bool { return ownership.Of(text) == r.Owner() }
+	return r.OwnsAllRecords() || r.UsesTXTRecords() && slices.ContainsFunc(z[r.TextName(name, typ)], namesOwner)
+}
 
 const (
 	ours   = "heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/shop/www"
@@ -79,7 +84,7 @@ func TestOwnershipRecordDeterminesTheOwner(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			name, typ, _ := strings.Cut(c.record, " ")
-			if got := ownership.New(c.config).Owns(name, typ, c.zone.texts); got != c.want {
+			if got := c.zone.isOwned(ownership.New(c.config), name, typ); got != c.want {
 				t.Errorf("owned: %t, want %t", got, c.want)
 			}
 		})
@@ -127,10 +132,10 @@ func TestTheOwnerIsReadAsExternalDNSDoes(t *testing.T) {
 
 func TestDifferentOwnerIDIsDetected(t *testing.T) {
 	r := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
-	if r.Doubts("hub") || !r.Doubts("spoke") {
+	if r.IsOtherOwner("hub") || !r.IsOtherOwner("spoke") {
 		t.Error("Doubts must be true only for another owner ID")
 	}
-	if ownership.New(ownership.Config{Registry: "noop"}).Doubts("spoke") {
+	if ownership.New(ownership.Config{Registry: "noop"}).IsOtherOwner("spoke") {
 		t.Error("Doubts is true without a registry")
 	}
 }

@@ -57,16 +57,6 @@ func TestWhichFlagsAreValidTogether(t *testing.T) {
 	}
 }
 
-func TestThePrefixInTheNameOfAnOwnershipRecord(t *testing.T) {
-	for _, c := range []struct{ name, typ, want string }{
-		{"own-mx-www", "MX", "own-"}, {"mx.own.www", "MX", "%{record_type}.own."}, {"own.www", "MX", "own."}, {"own.www", "", "own."},
-	} {
-		if got := ownership.Prefix(c.name, "www", c.typ); got != c.want {
-			t.Errorf("%+v: got %q", c, got)
-		}
-	}
-}
-
 func TestAnOwnershipRecordOnlyDescribesItsType(t *testing.T) {
 	r := ownership.New(ownership.Config{Registry: "txt"})
 	for typ, want := range map[string]bool{"MX": true, "": true, "A": false} {

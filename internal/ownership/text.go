@@ -61,20 +61,6 @@ func Types() []string {
 	return types[:]
 }
 
-// Prefix returns the --txt-prefix that makes txtName the name of the ownership record for this name and type.
-func Prefix(txtName, name, typ string) string {
-	before := strings.TrimSuffix(txtName, name)
-	typ = strings.ToLower(typ)
-	if prefix, ok := strings.CutSuffix(before, typ+"-"); ok {
-		return prefix
-	}
-	i := strings.LastIndex(before, typ)
-	if typ == "" || i < 0 {
-		return before
-	}
-	return before[:i] + "%{record_type}" + before[i+len(typ):]
-}
-
 // TextName returns the name of a record's ownership record.
 func (r Registry) TextName(name, typ string) string { return r.format.Name(name, typ) }
 

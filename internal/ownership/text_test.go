@@ -18,7 +18,7 @@ import (
 // Registry.TextName returns the name of the ownership record for a record, such as a-www.example.org for www.example.org A. The way back
 // is ambiguous, so the functions for it yield several candidates.
 
-// Records finds the record of an ownership record, and Prefix its prefix.
+// Records finds the record of an ownership record.
 func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		prefix := rapid.SampledFrom([]string{
@@ -37,12 +37,6 @@ func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 		}
 		if !found {
 			t.Errorf("%s does not lead to %s %s", txtName, name, typ)
-		}
-
-		prefix = ownership.Prefix(txtName, name, typ)
-		again := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
-		if again != txtName {
-			t.Errorf("the prefix found for %s is %q, which results in %s", txtName, prefix, again)
 		}
 	})
 }
