@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/spokedns/spokedns/ipcontroller/page"
+	"github.com/spokedns/spokedns/internal/look"
 )
 
 // listen serves the HTTP endpoints of a replica.
@@ -105,7 +105,7 @@ func TestEndpointsAndMethods(t *testing.T) {
 		t.Errorf("/elsewhere: %d", status)
 	}
 	_, h, _ := sendRequest(t, http.MethodGet, url+"/")
-	if got := h.Get("Content-Security-Policy"); got != page.Policy() {
+	if got := h.Get("Content-Security-Policy"); got != look.Policy() {
 		t.Errorf("policy %q", got)
 	}
 }

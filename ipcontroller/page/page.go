@@ -117,13 +117,10 @@ const (
 	Bad   Mark = "bad"   // reports no address
 )
 
-// Policy returns the Content-Security-Policy of the page.
-func Policy() string { return look.Policy() }
-
 // Render writes the page.
 func Render(w io.Writer, v View) error {
 	t, err := look.Page(source, v.Now, template.FuncMap{
-		"lasted":  func(s Span) string { return Ago(s.To.Sub(s.From)) },
+		"lasted":  func(s Span) string { return look.Ago(s.To.Sub(s.From)) },
 		"until":   func(s Span) string { return until(v.Now, s.From, s.To) },
 		"share":   func(f Family) float64 { return f.left(v.Now) },
 		"draw":    func(f Family) picture { return draw(f, v.Now) },
@@ -255,6 +252,3 @@ func until(now, from, to time.Time) string {
 	}
 	return look.Minute(now, to)
 }
-
-// Ago formats a duration for users.
-func Ago(d time.Duration) string { return look.Ago(d) }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/page/pagetest"
 )
@@ -57,10 +58,10 @@ func TestPolicyAllowsOnlyTheStyleSheet(t *testing.T) {
 		_, rest, _ := strings.Cut(got, "<style>")
 		style, _, found := strings.Cut(rest, "</style>")
 		hash := sha256.Sum256([]byte(style))
-		if !found || !strings.Contains(page.Policy(), "'sha256-"+base64.StdEncoding.EncodeToString(hash[:])+"'") {
-			t.Errorf("%s: the policy %s lacks the hash of the style sheet", name, page.Policy())
+		if !found || !strings.Contains(look.Policy(), "'sha256-"+base64.StdEncoding.EncodeToString(hash[:])+"'") {
+			t.Errorf("%s: the policy %s lacks the hash of the style sheet", name, look.Policy())
 		}
-		if strings.Contains(page.Policy(), "unsafe") || strings.Contains(got, "style=") || strings.Count(got, "<style") != 1 {
+		if strings.Contains(look.Policy(), "unsafe") || strings.Contains(got, "style=") || strings.Count(got, "<style") != 1 {
 			t.Errorf("%s: the policy is unsafe, or does not cover all styles", name)
 		}
 	}
