@@ -126,7 +126,7 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 	clusters := fleet.New(fleet.Options{
 		Local: cfg, Client: direct, Sources: sources, Namespace: c.SecretsNamespace,
 		Annotation: c.Annotation, UserAgent: userAgent(),
-		More: func(cluster fleet.Cluster) ([]fleet.Right, bool) { return rightsToRequest(reconciler, cluster) },
+		Rights: func(cluster fleet.Cluster) ([]fleet.Right, bool) { return rightsToRequest(reconciler, cluster) },
 	})
 	var installer *install.Engine // the same for the registry
 	joining, leaving, err := c.addRegistry(m, join.Options{

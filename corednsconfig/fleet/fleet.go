@@ -91,11 +91,9 @@ type Options struct {
 	Sources []v1alpha1.Source
 	// Namespace of the labeled kubeconfig Secrets.
 	Namespace string
-	// Rights are the permissions that an AccessRequest requests.
-	Rights []Right
-	// More returns additional permissions for one cluster. If they are unknown, an existing AccessRequest is not
-	// changed. Nil: none.
-	More func(Cluster) (rights []Right, known bool)
+	// Rights returns the permissions that the AccessRequest of a cluster requests. If they are not all known, an existing
+	// AccessRequest is not changed.
+	Rights func(Cluster) (rights []Right, known bool)
 	// Annotation is the key of the base domain on Cluster objects. Empty: "dns.openmcp.cloud/base-domain".
 	Annotation string
 	// UserAgent of requests to the clusters.

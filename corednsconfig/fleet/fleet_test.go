@@ -72,15 +72,20 @@ func object(kind schema.GroupVersionKind, namespace, name string, spec map[strin
 func options(c client.Client) fleet.Options {
 	return fleet.Options{
 		Local: &rest.Config{Host: "https://local"}, Client: c, Namespace: "dns", Now: now,
-		Rights: []fleet.Right{
-			{
-				Namespace: "kube-system",
-				Rules: []rbacv1.PolicyRule{
-					{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{"coredns"}, Verbs: []string{"get", "update"}},
-				},
+		Rights: func(fleet.Cluster) ([]fleet.Right, bool) { return rightsWith(), true },
+	}
+}
+
+// rightsWith returns the permissions that all clusters need, and additional ones.
+func rightsWith(additional ...fleet.Right) []fleet.Right {
+	return append([]fleet.Right{
+		{
+			Namespace: "kube-system",
+			Rules: []rbacv1.PolicyRule{
+				{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{"coredns"}, Verbs: []string{"get", "update"}},
 			},
 		},
-	}
+	}, additional...)
 }
 
 // all and none select the clusters to which List requests access.
@@ -254,7 +259,8 @@ func TestAccess(t *testing.T) {
 
 	// The request is updated when more permissions are needed.
 	more := options(c)
-	more.Rights = append(more.Rights, fleet.Right{Rules: []rbacv1.PolicyRule{{Verbs: []string{"get"}, NonResourceURLs: []string{"/version"}}}})
+	getVersion := fleet.Right{Rules: []rbacv1.PolicyRule{{Verbs: []string{"get"}, NonResourceURLs: []string{"/version"}}}}
+	more.Rights = func(fleet.Cluster) ([]fleet.Right, bool) { return rightsWith(getVersion), true }
 	f = fleet.New(more)
 	listAndExpect(all, "AccessDenied")
 	if permissions, _, _ := unstructured.NestedSlice(request().Object, "spec", "token", "permissions"); len(permissions) != 2 {

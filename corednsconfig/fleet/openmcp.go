@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -49,7 +48,7 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 		}
 		isWanted, version := wanted(c), u.GetResourceVersion()
 		if isWanted {
-			rights, _ := f.rightsFor(c)
+			rights, _ := f.opts.Rights(c)
 			text, _ := json.Marshal(rights) // cannot fail for strings
 			version += fmt.Sprintf(" %x", sha256.Sum256(text))
 		}
@@ -133,7 +132,7 @@ func (f *Fleet) deleteRequestIfOurs(ctx context.Context, request *unstructured.U
 
 // ensureRequest creates the AccessRequest if existing is nil, or updates its permissions. It returns the current request.
 func (f *Fleet) ensureRequest(ctx context.Context, c Cluster, existing *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	rights, areComplete := f.rightsFor(c)
+	rights, areComplete := f.opts.Rights(c)
 	desired, digest, err := f.desiredRequest(c, rights)
 	if err != nil {
 		return nil, err
@@ -146,15 +145,6 @@ func (f *Fleet) ensureRequest(ctx context.Context, c Cluster, existing *unstruct
 	}
 	err = f.opts.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(desired), client.FieldOwner(manager), client.ForceOwnership)
 	return desired, err
-}
-
-// rightsFor returns the permissions that all clusters need, and the additional ones of this cluster, which can be unknown.
-func (f *Fleet) rightsFor(c Cluster) (rights []Right, areComplete bool) {
-	if f.opts.More == nil {
-		return f.opts.Rights, true
-	}
-	additional, known := f.opts.More(c)
-	return slices.Concat(f.opts.Rights, additional), known
 }
 
 // withGrantedAccess returns the cluster with the kubeconfig of its AccessRequest, or with the reason why there is none.

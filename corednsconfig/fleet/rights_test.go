@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 )
 
-// TestAdditionalPermissionsAreRequested checks that a cluster's additional permissions are requested, follow Options.More,
+// TestAdditionalPermissionsAreRequested checks that a cluster's additional permissions are requested, follow Options.Rights,
 // and are kept while they are unknown.
 func TestAdditionalPermissionsAreRequested(t *testing.T) {
 	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
@@ -21,9 +21,9 @@ func TestAdditionalPermissionsAreRequested(t *testing.T) {
 		rights []fleet.Right
 		known  bool
 	}
-	var current additional // what Options.More returns
+	var current additional // what Options.Rights adds
 	o := options(c)
-	o.More = func(fleet.Cluster) ([]fleet.Right, bool) { return current.rights, current.known }
+	o.Rights = func(fleet.Cluster) ([]fleet.Right, bool) { return rightsWith(current.rights...), current.known }
 	f := fleet.New(o)
 	requestedNamespaces := func(more additional) string {
 		t.Helper()
