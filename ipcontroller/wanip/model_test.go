@@ -52,7 +52,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 				"hold": func(t *rapid.T) {
 					_, _ = anyLeader().Write(t.Context(), wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: wanip.Holding})
 				},
-				"check": func(t *rapid.T) { _ = anyLeader().Check(t.Context()) },
+				"check": func(t *rapid.T) { _, _ = anyLeader().Write(t.Context()) },
 				"fault": func(t *rapid.T) {
 					a.faults = rapid.SliceOfN(rapid.SampledFrom([]fault{none, refused, lost, hangs, conflict}), 1, 4).Draw(t, "faults")
 				},

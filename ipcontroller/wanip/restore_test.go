@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// The Writer creates a deleted ConfigMap again with its addresses and history, either in Check or with the next heartbeat. Sequence counts
-// the writes, and History has one entry for each of the two addresses.
+// The Writer creates a deleted ConfigMap again with its addresses and history, with or without reports. Sequence counts the writes, and
+// History has one entry for each of the two addresses.
 func TestDeletedConfigMapIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
@@ -19,13 +19,13 @@ func TestDeletedConfigMapIsRestored(t *testing.T) {
 		w := claimed(t, a, epoch)
 		write(t, w, quorum(v4), quorum(v6))
 		a.remove(name)
-		if err := w.Check(t.Context()); err != nil {
+		if _, err := w.Write(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		s := storedState(t, a)
 		hasBothAddresses := s.IPv4.Addr == v4 && s.IPv6.Addr == v6 && len(s.History) == 2
 		if !hasBothAddresses || s.Sequence != 3 { // the claim, the addresses, and the repair
-			t.Errorf("after Check, the ConfigMap has %+v", s)
+			t.Errorf("after a Write without reports, the ConfigMap has %+v", s)
 		}
 
 		a.remove(name) // the next write detects this
@@ -39,7 +39,7 @@ func TestDeletedConfigMapIsRestored(t *testing.T) {
 	})
 }
 
-// Check reverts every manual edit with a single write. That repair does not count as a change of an address.
+// A Write without reports reverts every manual edit with a single write. That repair does not count as a change of an address.
 func TestEditedConfigMapIsRepaired(t *testing.T) {
 	for label, edit := range map[string]func(*corev1.ConfigMap){
 		"another address":  func(cm *corev1.ConfigMap) { cm.Data["ipv4"], cm.Data["current_ip"] = "9.9.9.9", "9.9.9.9" },
@@ -59,8 +59,8 @@ func TestEditedConfigMapIsRepaired(t *testing.T) {
 				w := claimed(t, a, epoch)
 				write(t, w, quorum(v4), quorum(v6))
 				a.edit(name, edit)
-				if err := w.Check(t.Context()); err != nil {
-					t.Fatal(err)
+				if changes, err := w.Write(t.Context()); err != nil || len(changes) != 0 {
+					t.Fatalf("changes %+v, %v", changes, err)
 				}
 				s := storedState(t, a)
 				hasBothAddresses := s.IPv4.Addr == v4 && s.IPv6.Addr == v6 && len(s.History) == 2

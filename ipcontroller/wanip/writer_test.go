@@ -217,9 +217,6 @@ func checkOldLeaderIsFenced(t *testing.T, a *apiServer, old *wanip.Writer) {
 	if _, err := old.Write(t.Context()); !errors.As(err, &fenced) || len(a.calls) != calls {
 		t.Errorf("its next Write returns %v, with %d more requests", err, len(a.calls)-calls)
 	}
-	if err := old.Check(t.Context()); !errors.As(err, &fenced) {
-		t.Errorf("its Check returns %v", err)
-	}
 	if len(a.writes) != writes {
 		t.Error("the old leader has written")
 	}
