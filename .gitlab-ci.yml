@@ -28,7 +28,7 @@ nightly:
     matrix:
       - TARGETS:
           ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds, repeat,
-           repeat-timing]
+           "repeat TIMING=1"]
   script:
     # The root filesystems of the test cluster's containers cannot be on that of another container. The builds directory is a volume.
     - export TMPDIR=$CI_BUILDS_DIR/tmp && install -d -m 1777 "$TMPDIR"

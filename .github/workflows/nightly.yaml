@@ -10,7 +10,7 @@ jobs:
       matrix:
         targets:
           ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds, repeat,
-           repeat-timing]
+           "repeat TIMING=1"]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     # The test cluster creates control groups, and its containers' root filesystems cannot be on that of another container.

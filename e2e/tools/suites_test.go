@@ -25,7 +25,7 @@ func TestNightlyJobsRunAllSuites(t *testing.T) {
 	}
 	for _, pipeline := range []string{".github/workflows/nightly.yaml", ".gitlab-ci.yml"} {
 		nightly := wordsIn(pipeline, `(?is)targets:\s+(\[.*?\])`)
-		for _, target := range wordsIn("Makefile", `(?m)^ALL_TESTS := (.+)`) {
+		for _, target := range wordsIn("e2e/suites.mk", `(?m)^ALL_TESTS := (.+)`) {
 			if !slices.Contains(nightly, target) {
 				t.Errorf("no job of %s runs make %s", pipeline, target)
 			}
@@ -36,7 +36,8 @@ func TestNightlyJobsRunAllSuites(t *testing.T) {
 // Without FULL=1, `make test` runs only a sample of the generated cases.
 func TestPipelinesRunAllCases(t *testing.T) {
 	runsTests := regexp.MustCompile(`(?m)^[^#\n]*(make test|make --keep-going|\$\(ALL_TESTS\)).*`)
-	for _, file := range []string{".ci/run", ".github/workflows/test.yaml", ".github/workflows/nightly.yaml", ".gitlab-ci.yml", "Makefile"} {
+	files := []string{".ci/run", ".github/workflows/test.yaml", ".github/workflows/nightly.yaml", ".gitlab-ci.yml", "e2e/suites.mk"}
+	for _, file := range files {
 		content, err := os.ReadFile(filepath.Join("..", "..", file))
 		if err != nil {
 			t.Fatal(err)
@@ -45,6 +46,14 @@ func TestPipelinesRunAllCases(t *testing.T) {
 		if len(commands) == 0 || slices.ContainsFunc(commands, func(command string) bool { return !strings.Contains(command, "FULL=1") }) {
 			t.Errorf("%s runs the tests with %q, want FULL=1 in each command", file, commands)
 		}
+	}
+}
+
+func TestHelpFitsOnOneScreen(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "make", "-C", filepath.Join("..", ".."), "--no-print-directory", "help").Output()
+	const screenLines = 24
+	if lines := strings.Count(string(out), "\n"); err != nil || lines > screenLines || !strings.Contains(string(out), "make deploy") {
+		t.Errorf("%d lines, %v:\n%s", lines, err, out)
 	}
 }
 
