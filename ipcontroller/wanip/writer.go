@@ -145,18 +145,6 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 	return w.takeNewChanges(), errors.Join(rejected...)
 }
 
-// Check writes the ConfigMap again if it has been edited or deleted manually.
-//
-// Deprecated: Write without reports does the same.
-func (w *Writer) Check(ctx context.Context) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.fenced != nil || !w.claimed {
-		return w.fenced
-	}
-	return w.writeIfDue(ctx)
-}
-
 // SetBehindCGNAT sets whether the site is behind carrier-grade NAT. The next Write writes a change at once.
 func (w *Writer) SetBehindCGNAT(yes bool) {
 	w.mu.Lock()
