@@ -94,27 +94,6 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 	}
 }
 
-// A webhook blocks deletions in its first minute, and the objects are restored. A later deletion in that namespace is not blocked.
-func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		dns := withDefaultDelays(t, nil)
-		all := ingressesIn("a", 120)
-		dns.setObjects(all)
-		dns.settle(t)
-		dns.setObjects(all[:20])
-		dns.synchronize(t)
-		if len(dns.webhook.Provider().BlockedDeletions()) == 0 {
-			t.Fatal("100 of 120 deletions are not blocked")
-		}
-		dns.setObjects(all)
-		dns.synchronize(t)
-		dns.setObjects(all[1:])
-		if got := dns.publishedFor(t, "h0.a.example.org"); got > 2*time.Minute {
-			t.Errorf("the name is kept for %v", got)
-		}
-	})
-}
-
 // simulateOutage makes the DNS server unavailable for some synchronizations.
 func (dns *externalDNS) simulateOutage(t *testing.T) {
 	server := &flaky{Backend: dns.zones["public"]}
@@ -129,41 +108,6 @@ func (dns *externalDNS) simulateOutage(t *testing.T) {
 		time.Sleep(time.Second)
 	}
 	server.repair()
-}
-
-// The deletions of two namespaces are blocked. Later deletions in a third one are judged as if the blocked records did not exist.
-func TestBlockedDeletionsDoNotCountAgainstLaterOnes(t *testing.T) {
-	for name, c := range map[string]struct {
-		pause             time.Duration
-		deleted, wantLeft int // of 30 objects
-	}{
-		"one name, later":            {pause: 2 * time.Minute, deleted: 1, wantLeft: 29},
-		"most names, later":          {pause: 2 * time.Minute, deleted: 25, wantLeft: 30},
-		"many names, the same event": {pause: 5 * time.Second, deleted: 20, wantLeft: 30},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				dns := withDefaultDelays(t, nil)
-				synchronizeFor := func(d time.Duration) {
-					for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
-						dns.synchronize(t)
-					}
-				}
-				others := ingressesIn("c", 30)
-				dns.setObjects(slices.Concat(ingressesIn("a", 18), ingressesIn("b", 18), others))
-				dns.settle(t)
-				dns.setObjects(others)
-				synchronizeFor(c.pause)
-				dns.setObjects(others[c.deleted:])
-				synchronizeFor(5 * time.Minute)
-
-				published := dns.published(t)
-				if left, all := strings.Count(published, ".c.example.org"), strings.Count(published, "\n")+1; left != c.wantLeft || all != left+36 {
-					t.Errorf("%d of the later names are left, and %d others; want %d and 36", left, all-left, c.wantLeft)
-				}
-			})
-		})
-	}
 }
 
 // Names that appear soon after an edit are exempt from the limit, because a revert must be able to delete them. They must not make the

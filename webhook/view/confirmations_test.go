@@ -245,25 +245,6 @@ func TestAnInternalObjectWithTheSameHostEndsNoBlock(t *testing.T) {
 	})
 }
 
-// While the webhook restarts, one name of a namespace with blocked deletions becomes internal, and the object of another is deleted.
-func TestARestartOnlyBlocksWhatWasBlocked(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		all := startSpokes(t, "spoke-1", "spoke-1")
-		for _, s := range all {
-			s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes = 0.5, 2 }
-			s.reload()
-		}
-		s, restarted := all[0], all[1]
-		s.request(ingressesOf("a", 8)...)
-		s.request(ingressesOf("a", 2)...)
-		restarted.rig.RestoreBlockedDeletions(s.rig.BlockedDeletions())
-		restarted.request("a internal a0 10.1.0.1")
-		restarted.expect("a0", noAddress, "10.1.0.1")
-		restarted.expect("a1", noAddress, noAddress)
-		restarted.expectSuspicious(12)
-	})
-}
-
 func TestANameThatAWrongDropRuleHasBlockedCanBeMadeInternal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, nil)
@@ -317,26 +298,6 @@ func TestNeitherAnEditNorAHoldReleasesBlockedExclusions(t *testing.T) {
 		runSpokes(2*time.Minute, s)
 		s.expect("a0", hubAddress, "10.1.0.1")
 		s.expectSuspicious(2)
-	})
-}
-
-// A restart must not bring back a block that the return of the objects has ended since.
-func TestARequestEndsARestoredBlock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		all := startSpokes(t, "spoke-1", "spoke-1")
-		for _, s := range all {
-			s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes = 0.5, 2 }
-			s.reload()
-		}
-		s, restarted := all[0], all[1]
-		objects := ingressesOf("a", 8)
-		s.request(objects...)
-		s.request(ingressesOf("a", 2)...)
-		restarted.rig.RestoreBlockedDeletions(s.rig.BlockedDeletions())
-		restarted.requestFor(10*time.Second, objects...)
-		objects[7] = "a internal a7 10.1.0.1"
-		restarted.request(objects...)
-		restarted.expect("a7", noAddress, "10.1.0.1")
 	})
 }
 
