@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // maxTries limits how often a unit (changes that are made together) is compared with the zone and retried after its prerequisites fail.
@@ -23,7 +25,7 @@ func (s *session) unitsPerMessage() int {
 	if s.roundTrip > 0 && s.roundTrip < lowLatency {
 		return smallMessage
 	}
-	return wire.MaxMessage // no limit: a message has fewer units than bytes
+	return dns.MaxMsgSize // no limit: a message has fewer units than bytes
 }
 
 // run is one Apply on one server. If a message is rejected, the next one has half as many units, until the invalid unit is alone in its
@@ -33,18 +35,13 @@ type run struct {
 	pending []*unit
 	made    int // changes that were made or already existed
 	limit   int // maximum number of units in the next message
-	message *wire.Update
 	errs    []error
 	probed  bool // it is known whether the server accepts updates of the zone at all
 	waited  bool // the run has already paused once because the zone copy contradicted the server
 }
 
 func (s *session) apply(ctx context.Context, units []*unit) error {
-	message, err := wire.NewUpdate(s.zone)
-	if err != nil {
-		return err
-	}
-	r := &run{session: s, pending: units, limit: cmp.Or(s.maxUnits, len(units)), message: message}
+	r := &run{session: s, pending: units, limit: cmp.Or(s.maxUnits, len(units))}
 	for len(r.pending) > 0 {
 		if ctx.Err() != nil {
 			r.errs = append(r.errs, backend.Unfinished(ctx, opUpdate, s.zone, changesOf(r.pending), r.made))
@@ -64,27 +61,27 @@ func (r *run) step(ctx context.Context) error {
 	if err := r.connect(ctx); err != nil { // the size of the signature depends on the key
 		return err
 	}
-	n := r.fill()
+	message, n := r.fill()
 	if n == 0 {
 		return nil
 	}
 
-	code, err := r.send(ctx, r.message)
+	code, err := r.send(ctx, message)
 	switch {
-	case errors.Is(err, wire.ErrEchoed): // the response is not authenticated, so only the zone shows whether the changes were made
+	case errors.Is(err, tsig.ErrEchoed): // the response is not authenticated, so only the zone shows whether the changes were made
 		return r.resolve(ctx, n)
 	case isBadKey(err): // Knot also responds so to a name or type that the key may not change
-		return r.isolateRejected(ctx, n, wire.BadKey)
+		return r.isolateRejected(ctx, n, dns.RcodeBadKey)
 	case err != nil:
 		if isSlow(err) { // the next call sends smaller messages
 			const shrinkFactor = 4
 			r.maxUnits = max(1, n/shrinkFactor)
 		}
 		return err
-	case code == wire.NoError:
+	case code == dns.RcodeSuccess:
 		r.noteAccepted(n)
 		return nil
-	case code.Prerequisite():
+	case isFailedPrerequisite(code):
 		return r.resolve(ctx, n)
 	case concernsZone(code):
 		return r.responseError("update", code)
@@ -94,7 +91,7 @@ func (r *run) step(ctx context.Context) error {
 
 // isolateRejected handles a rejected message of n units. The response does not say which unit is the cause, so the next message has half
 // as many. A unit that was alone in its message has failed.
-func (r *run) isolateRejected(ctx context.Context, n int, code wire.Rcode) error {
+func (r *run) isolateRejected(ctx context.Context, n int, code int) error {
 	if err := r.probe(ctx, code); err != nil {
 		return err
 	}
@@ -116,18 +113,17 @@ func (r *run) noteAccepted(n int) {
 	doubled := min(2*r.limit, len(r.pending))
 	r.limit = max(1, doubled)
 	r.maxUnits *= 2 // the session's limit after a timeout, which outlasts this run
-	if r.maxUnits > wire.MaxMessage {
+	if r.maxUnits > dns.MaxMsgSize {
 		r.maxUnits = 0 // no limit
 	}
 }
 
-// fill adds the first pending units to the message and returns their number. Units that are too large for any message are rejected.
-func (r *run) fill() int {
-	capacity := wire.MaxMessage - r.key().Overhead()
-	r.message.Reset()
-	n := 0
+// fill returns a message with the first pending units, and their number. Units that are too large for any message are rejected.
+func (r *run) fill() (m *updateMessage, n int) {
+	capacity := dns.MaxMsgSize - r.key().Overhead()
+	m = newUpdateMessage(r.zone)
 	for n < min(len(r.pending), r.limit, r.unitsPerMessage()) {
-		excess, err := r.tryAdd(r.pending[n], capacity)
+		excess, err := r.tryAdd(m, r.pending[n], capacity)
 		if err == nil && excess == 0 {
 			n++
 			continue
@@ -141,23 +137,26 @@ func (r *run) fill() int {
 		}
 		r.rejectNext(&rejection{r.pending[0].changes[0].Key(), backend.Rejected, err})
 	}
-	return n
+	return m, n
 }
 
 // tryAdd adds a unit to the message, unless it cannot be encoded or the message would be excess bytes longer than capacity.
-func (r *run) tryAdd(u *unit, capacity int) (excess int, err error) {
-	start := r.message.Mark()
-	err = u.encode(r.message, r.copy, r.scope)
-	excess = max(0, r.message.Len()-capacity)
+func (r *run) tryAdd(m *updateMessage, u *unit, capacity int) (excess int, err error) {
+	before := *m
+	u.encode(m, r.copy, r.scope)
+	excess, err = m.excess(capacity), m.err
 	if err != nil || excess > 0 {
-		r.message.Rollback(start)
+		*m = before
 	}
 	return excess, err
 }
 
 // send sends an UPDATE message and returns the response code.
-func (s *session) send(ctx context.Context, m *wire.Update) (wire.Rcode, error) {
+func (s *session) send(ctx context.Context, m *updateMessage) (int, error) {
 	defer s.giveBack()
+	if m.err != nil {
+		return 0, m.err
+	}
 	// The connection is borrowed first, so that no caller waits for one while it keeps others from sending.
 	if err := s.connect(ctx); err != nil {
 		return 0, err
@@ -166,28 +165,27 @@ func (s *session) send(ctx context.Context, m *wire.Update) (wire.Rcode, error) 
 		return 0, context.Cause(ctx)
 	}
 	defer s.server.route.updating.Release(1)
-	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return m.Message(b, id), nil })
+	a, err := s.request(ctx, &m.Msg)
 	if err != nil {
 		return 0, err
 	}
-	return a.Header.Rcode, nil
+	return a.Rcode, nil
 }
 
 // probe sends an empty update, once. If the server responds with the same code, it rejects all updates, not a certain record.
-func (r *run) probe(ctx context.Context, code wire.Rcode) error {
+func (r *run) probe(ctx context.Context, code int) error {
 	if r.probed {
 		return nil
 	}
 	r.probed = true
-	r.message.Reset()
-	answer, err := r.send(ctx, r.message)
+	answer, err := r.send(ctx, newUpdateMessage(r.zone))
 	if err != nil {
 		return err
 	}
 	if answer != code {
 		return nil // the rejection was about a record
 	}
-	if code == wire.Refused {
+	if code == dns.RcodeRefused {
 		return fmt.Errorf("%w, or the zone is frozen", r.responseError("update", code))
 	}
 	return r.responseError("update", code)

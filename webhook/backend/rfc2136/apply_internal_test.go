@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
 // With a low latency, smaller messages need less time in total. fill puts pending units, here one name each, into the next message,
@@ -20,19 +19,15 @@ func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 		100 * time.Microsecond: smallMessage,
 		20 * time.Millisecond:  allUnits,
 	} {
-		message, err := wire.NewUpdate("example.org")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s := &session{server: &server{}, conn: &connection{}, scope: recordScope(), roundTrip: roundTrip}
-		r := &run{session: s, message: message, limit: allUnits}
+		s := &session{server: &server{}, zone: "example.org", conn: &connection{}, scope: recordScope(), roundTrip: roundTrip}
+		r := &run{session: s, limit: allUnits}
 		for i := range allUnits {
 			host := &backend.RRset{
 				Key: backend.Key{Name: fmt.Sprintf("host%d.example.org", i), Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"},
 			}
 			r.pending = append(r.pending, &unit{changes: []backend.Change{{New: host}}})
 		}
-		if n := r.fill(); n != want {
+		if _, n := r.fill(); n != want {
 			t.Errorf("a server that answers after %s is given %d names at a time, want %d", roundTrip, n, want)
 		}
 	}

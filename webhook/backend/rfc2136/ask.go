@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 var _ backend.Asker = (*Backend)(nil)
@@ -28,8 +30,8 @@ func (q *querier) answer(ctx context.Context, zone, name string, types []string)
 	out := backend.Answer{Server: s.addr}
 	var questions []question
 	for _, typ := range types {
-		if t, ok := wire.TypeOf(typ); ok {
-			questions = append(questions, question{queryName(name), t, wire.ClassIN})
+		if t, ok := record.TypeOf(typ); ok {
+			questions = append(questions, question{queryName(name), t, dns.ClassINET})
 		}
 	}
 
@@ -44,14 +46,15 @@ func (q *querier) answer(ctx context.Context, zone, name string, types []string)
 		switch {
 		case err != nil:
 			errs = append(errs, err)
-		case got.rcode != wire.NoError:
-			out.Err = fmt.Errorf("answers %s", got.rcode)
+		case got.rcode != dns.RcodeSuccess:
+			out.Err = fmt.Errorf("answers %s", record.CodeName(got.rcode))
 			return out
 		case !got.authority:
 			out.Err = errors.New("answers without authority")
 			return out
 		case len(got.values) > 0:
-			out.RRsets = append(out.RRsets, backend.RRset{Key: backend.Key{Name: name, Type: asked.typ.String()}, TTL: got.ttl, Values: got.values})
+			key := backend.Key{Name: name, Type: record.TypeName(asked.typ)}
+			out.RRsets = append(out.RRsets, backend.RRset{Key: key, TTL: got.ttl, Values: got.values})
 		}
 	}
 	out.Err = errors.Join(errs...)

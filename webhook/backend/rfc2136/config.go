@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // Config defines the primary servers of the zones and how to connect to them.
@@ -119,7 +119,7 @@ func (t TSIG) Validate() error {
 		errs.Add("name", t.Name, "must be a domain name, the same as in the server's configuration")
 	}
 	const anyName = "x" // only the algorithm is checked
-	if _, err := wire.NewKey(anyName, t.algorithm(), nil); err != nil {
+	if _, err := tsig.NewKey(anyName, t.algorithm(), nil); err != nil {
 		errs.Add("algorithm", t.Algorithm, "must be hmac-sha256, hmac-sha384 or hmac-sha512")
 	}
 	switch {
@@ -140,7 +140,7 @@ func (t TSIG) algorithm() string {
 }
 
 // key reads the secret and returns the key, or nil if none is configured.
-func (t TSIG) key() (*wire.Key, error) {
+func (t TSIG) key() (*tsig.Key, error) {
 	if t.Name == "" {
 		return nil, nil
 	}
@@ -160,7 +160,7 @@ func (t TSIG) key() (*wire.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	return wire.NewKey(name, t.algorithm(), secret)
+	return tsig.NewKey(name, t.algorithm(), secret)
 }
 
 // Validate reports every wrong setting as a *setting.Error. It does not read the files.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 var errHidden = errors.New("the existing record is not in the zone transfer, or changes all the time; it is not changed")
@@ -99,7 +100,7 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 // delete. Without such a conflict, it returns "".
 func conflictingType(u *unit, existing *zoneCopy, created backend.Key) string {
 	for _, t := range existing.scope.types {
-		other := t.String()
+		other := record.TypeName(t)
 		involvesAlias := created.Type == "CNAME" || other == "CNAME"
 		conflicts := involvesAlias && other != created.Type
 		if !conflicts || existing.find(created.Name, t) == nil {

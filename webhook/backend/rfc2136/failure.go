@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/gss"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 const (
@@ -27,7 +30,7 @@ type responseError struct {
 func (r *responseError) Error() string { return r.text }
 
 // responseError explains a response code to the administrator of the server. The action is "read", "transfer" or "update".
-func (s *session) responseError(action string, code wire.Rcode) error {
+func (s *session) responseError(action string, code int) error {
 	who := "anybody without a key"
 	if s.server.signer != "" {
 		who = "key " + s.server.signer
@@ -39,28 +42,28 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 	kind := backend.Rejected
 	var text string
 	switch code {
-	case wire.Refused:
+	case dns.RcodeRefused:
 		kind = backend.Denied
 		text = fmt.Sprintf("refused by %s (REFUSED): it does not allow %s to %s this", s.server.addr, who, action)
 		if action != "update" {
 			text = fmt.Sprintf("refused by %s (REFUSED): it does not have zone %s or does not allow %s to transfer it", s.server.addr, s.zone, who)
 		}
-	case wire.BadKey:
+	case dns.RcodeBadKey:
 		kind = backend.Denied
 		text = fmt.Sprintf("refused by %s: it accepts %s, but does not allow it to %s this", s.server.addr, who, action)
-	case wire.NotAuth:
+	case dns.RcodeNotAuth:
 		text = fmt.Sprintf("refused by %s (NOTAUTH): it is not a primary of zone %s", s.server.addr, s.zone)
-	case wire.NotZone:
+	case dns.RcodeNotZone:
 		text = fmt.Sprintf("refused by %s (NOTZONE): the name is outside zone %s on that server", s.server.addr, s.zone)
-	case wire.FormErr:
+	case dns.RcodeFormatError:
 		text = fmt.Sprintf("refused by %s (FORMERR): it cannot read this", s.server.addr)
-	case wire.NotImp:
+	case dns.RcodeNotImplemented:
 		text = fmt.Sprintf("refused by %s (NOTIMP): it does not know how to %s zone %s", s.server.addr, action, s.zone)
-	case wire.ServFail:
+	case dns.RcodeServerFailure:
 		kind = backend.Temporary
 		text = fmt.Sprintf("refused by %s (SERVFAIL): see its log", s.server.addr)
 	default:
-		text = fmt.Sprintf("refused by %s (%s)", s.server.addr, code)
+		text = fmt.Sprintf("refused by %s (%s)", s.server.addr, record.CodeName(code))
 	}
 	return &responseError{kind, text}
 }
@@ -71,8 +74,8 @@ const maxRecordsPerType = 100
 // unitResponseError explains the response code for a unit (changes that are made together) that was alone in its message. If a name is not
 // a valid host name, BIND responds with REFUSED, as for a key without permission. For too many records in an RRset or a zone, it
 // responds with SERVFAIL, as for a full disk. Knot responds with REFUSED if the zone is full.
-func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
-	if code == wire.Refused {
+func (s *session) unitResponseError(u *unit, code int) error {
+	if code == dns.RcodeRefused {
 		for _, c := range u.changes {
 			if name := invalidHostName(c.New); name != "" {
 				return &responseError{backend.Rejected, fmt.Sprintf("refused by %s (REFUSED): %s is no host name, "+
@@ -81,16 +84,16 @@ func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 		}
 	}
 	for _, c := range u.changes {
-		if code == wire.ServFail && c.New != nil && len(c.New.Values) > maxRecordsPerType {
+		if code == dns.RcodeServerFailure && c.New != nil && len(c.New.Values) > maxRecordsPerType {
 			return &responseError{backend.Rejected, fmt.Sprintf("refused by %s (SERVFAIL): %s has %d records, "+
 				"and BIND accepts only %d unless `max-records-per-type` is raised", s.server.addr, c.Key(), len(c.New.Values), maxRecordsPerType)}
 		}
 	}
 	if before, after := u.records(); after > before {
 		switch code {
-		case wire.ServFail:
+		case dns.RcodeServerFailure:
 			return mayBeFull{fmt.Errorf("%w; the zone may be full (BIND's `max-records`)", s.responseError("update", code))}
-		case wire.Refused:
+		case dns.RcodeRefused:
 			return mayBeFull{fmt.Errorf("%w, or the zone may be full (Knot's `zone-max-size`)", s.responseError("update", code))}
 		}
 	}
@@ -146,16 +149,21 @@ func isHostCharacter(c rune) bool {
 	return isLetter || isDigit || c == '-'
 }
 
+// isFailedPrerequisite reports whether the code means that a prerequisite of an UPDATE failed.
+func isFailedPrerequisite(code int) bool {
+	return code == dns.RcodeNameError || code == dns.RcodeYXDomain || code == dns.RcodeYXRrset || code == dns.RcodeNXRrset
+}
+
 // concernsZone reports whether the code is about the zone, not about one of its records.
-func concernsZone(code wire.Rcode) bool {
-	return code == wire.NotAuth || code == wire.NotImp
+func concernsZone(code int) bool {
+	return code == dns.RcodeNotAuth || code == dns.RcodeNotImplemented
 }
 
 // kindOf classifies the error of a server.
 func kindOf(err error) backend.Kind {
 	var refused *responseError
 	switch {
-	case isSignatureError(err), errors.As(err, new(*gss.Refused)), errors.Is(err, wire.ErrEchoed):
+	case isSignatureError(err), errors.As(err, new(*gss.Refused)), errors.Is(err, tsig.ErrEchoed):
 		return backend.Denied
 	case errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.HostnameError)),
 		errors.As(err, new(x509.CertificateInvalidError)), errors.As(err, new(tls.AlertError)):
@@ -166,11 +174,11 @@ func kindOf(err error) backend.Kind {
 	return backend.Temporary
 }
 
-func isSignatureError(err error) bool { return errors.As(err, new(*wire.SignatureError)) }
+func isSignatureError(err error) bool { return errors.As(err, new(*tsig.Error)) }
 
 func isBadKey(err error) bool {
-	rejected, isRejected := errors.AsType[*wire.SignatureError](err)
-	return isRejected && rejected.Code == wire.BadKey
+	rejected, isRejected := errors.AsType[*tsig.Error](err)
+	return isRejected && rejected.Code == dns.RcodeBadKey
 }
 
 // explain adds the key and the server to an error about a signature, and the server's address if it is unreachable.

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/miekg/dns"
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
 // After any sequence of changes, a current copy is not missing the last change, and a copy from before it is.
@@ -26,9 +26,9 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 		}
 		// put replaces the address of a name in a copy, or deletes it if r is nil.
 		put := func(c *zoneCopy, name string, r *backend.RRset) {
-			delete(c.index, key{name, wire.A})
+			delete(c.index, key{name, dns.TypeA})
 			if r != nil {
-				c.index[key{name, wire.A}] = int32(len(c.sets))
+				c.index[key{name, dns.TypeA}] = int32(len(c.sets))
 				c.sets = append(c.sets, *r)
 			}
 		}
@@ -43,7 +43,7 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 		lastName := ""
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
 			name := rapid.SampledFrom(names).Draw(t, "name")
-			c := backend.Change{Old: current.find(name, wire.A), New: addressOrNil(name, value.Draw(t, "after"))}
+			c := backend.Change{Old: current.find(name, dns.TypeA), New: addressOrNil(name, value.Draw(t, "after"))}
 			if c.Old.Same(c.New) {
 				continue
 			}
@@ -56,7 +56,7 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 		}
 
 		// Nothing is missing if there was no change, or if the changes have restored the original address.
-		wantMissing := lastName != "" && !before.find(lastName, wire.A).Same(current.find(lastName, wire.A))
+		wantMissing := lastName != "" && !before.find(lastName, dns.TypeA).Same(current.find(lastName, dns.TypeA))
 		if noted.missingFrom(current) {
 			t.Fatalf("%v is missing from the current copy", noted)
 		}

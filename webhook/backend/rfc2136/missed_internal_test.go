@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // sets parses "www A 1, a-www own": an address and an ownership record.
@@ -61,7 +61,7 @@ func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			existing := newZoneCopy(testZone, recordScope(), 0)
 			for i, r := range sets(c.existing) {
-				typ, _ := wire.TypeOf(r.Type)
+				typ, _ := record.TypeOf(r.Type)
 				existing.sets = append(existing.sets, r)
 				existing.index[key{r.Name, typ}] = int32(i)
 			}

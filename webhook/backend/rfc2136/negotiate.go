@@ -3,7 +3,6 @@ package rfc2136
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -11,9 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/gss"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // negotiatedKey negotiates a GSS context with the server for each new connection. If the server rejects a cached ticket, the server's key
@@ -22,7 +24,7 @@ func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 	host, _, _ := net.SplitHostPort(s.addr)
 	service := "DNS/" + strings.TrimSuffix(cmp.Or(g.ServerName, host), ".")
 	tickets := gss.NewTickets(service, login)
-	return func(ctx context.Context, conn net.Conn) (*wire.Key, error) {
+	return func(ctx context.Context, conn net.Conn) (*tsig.Key, error) {
 		for {
 			ticket, cached, err := tickets.Get(ctx)
 			if err != nil {
@@ -41,15 +43,15 @@ func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 }
 
 // negotiate establishes a GSS context (RFC 3645 §3).
-func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, ticket *gss.Ticket) (*wire.Key, error) {
+func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, ticket *gss.Ticket) (*tsig.Key, error) {
 	gssContext, token, err := ticket.Begin()
 	if err != nil {
 		return nil, err
 	}
-	id := uint16(rand.Uint32())
+	id := dns.Id()
 	name := fmt.Sprintf("%016x.spokedns", rand.Uint64())
 	now := time.Now()
-	msg, err := wire.AppendToken(nil, id, name, token, now)
+	msg, err := tsig.TokenQuery(id, name, token, now)
 	if err != nil {
 		return nil, err
 	}
@@ -58,21 +60,21 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 		return nil, s.transportError(ctx, "begin a GSS context with", err, notSlow)
 	}
 
-	answer, err := wire.ReadToken(b, id, name)
+	answer, err := tsig.ReadToken(b, id, name)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s sent %w", s.addr, err)
-	case answer.Refused != wire.NoError && !answer.HasTKEY:
+	case answer.Refused != dns.RcodeSuccess && !answer.HasTKEY:
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not accept Kerberos tickets (%s): "+
-			"it is not configured for GSS-TSIG, or only allows updates without it", s.addr, answer.Refused)}
-	case answer.Refused != wire.NoError:
+			"it is not configured for GSS-TSIG, or only allows updates without it", s.addr, record.CodeName(answer.Refused))}
+	case answer.Refused != dns.RcodeSuccess:
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not accept the ticket for %s (%s): "+
-			"it has no such key or an older one, or its clock differs by more than 5 minutes", s.addr, service, answer.Refused)}
+			"it has no such key or an older one, or its clock differs by more than 5 minutes", s.addr, service, record.CodeName(answer.Refused))}
 	}
 	if err := gssContext.Finish(answer.Data); err != nil {
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not prove that it is %s: %v", s.addr, service, err)}
 	}
-	return wire.NewContextKey(name, gssContext, contextEnd(now, gssContext.Until(), answer.Lifetime, s.maxContextAge))
+	return tsig.NewContextKey(name, gssContext, contextEnd(now, gssContext.Until(), answer.Lifetime, s.maxContextAge))
 }
 
 // contextEnd returns until when a new context is used: not longer than its ticket, the lifetime that the server reports (0: unknown) and
@@ -94,8 +96,7 @@ func (s *server) exchange(ctx context.Context, conn net.Conn, msg []byte) ([]byt
 	_ = conn.SetDeadline(time.Now().Add(s.timeout))
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(pastDeadline()) })
 	defer stop()
-	length := binary.BigEndian.AppendUint16(nil, uint16(len(msg)))
-	if _, err := conn.Write(append(length, msg...)); err != nil {
+	if _, err := conn.Write(appendFramed(nil, msg)); err != nil {
 		return nil, err
 	}
 	answer, err := receive(conn, nil)

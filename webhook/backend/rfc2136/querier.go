@@ -3,17 +3,19 @@ package rfc2136
 import (
 	"bufio"
 	"context"
-	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // querier sends the queries of all zones to a server over one connection, which it shares with the other users of the route. Many queries
@@ -27,14 +29,19 @@ type querier struct {
 // question is the question section of a query.
 type question struct {
 	name  string
-	typ   wire.Type
+	typ   uint16
 	class uint16
+}
+
+// message returns a query with the question.
+func (q question) message() (*dns.Msg, error) {
+	name, err := record.Fqdn(q.name)
+	return &dns.Msg{Question: []dns.Question{{Name: name, Qtype: q.typ, Qclass: q.class}}}, err
 }
 
 // reply is the response to a question, or an error.
 type reply struct {
-	message        []byte // nil if err is set
-	header         wire.Header
+	message        *record.Response // nil if err is set
 	sent, received time.Time
 	signed         time.Time  // time of the signature by the server's clock; zero: unsigned
 	conn           *queryConn // on which message was received
@@ -103,7 +110,7 @@ func (q *querier) connection(ctx context.Context) (c *queryConn, reused bool, er
 		}
 		c = &queryConn{
 			addr: q.server.addr, route: r, conn: conn, closed: make(chan struct{}),
-			keys: map[TSIG]*wire.Key{q.server.tsig: key}, pending: map[uint16]*pendingQuery{},
+			keys: map[TSIG]*tsig.Key{q.server.tsig: key}, pending: map[uint16]*pendingQuery{},
 		}
 		go c.readReplies()
 		r.setQueries(c)
@@ -124,7 +131,7 @@ type queryConn struct {
 	writeMu sync.Mutex // sends the messages in the order in which they were signed
 
 	mu       sync.Mutex
-	keys     map[TSIG]*wire.Key // as in connection
+	keys     map[TSIG]*tsig.Key // as in connection
 	pending  map[uint16]*pendingQuery
 	answered bool
 	err      error
@@ -132,9 +139,9 @@ type queryConn struct {
 
 // pendingQuery is a query without a response.
 type pendingQuery struct {
-	question
+	question dns.Question
 	tsig     TSIG
-	verifier *wire.Verifier
+	verifier *tsig.Verifier
 	reply    *reply // nil: the caller has stopped waiting
 	batch    *batch
 }
@@ -223,28 +230,29 @@ func (c *queryConn) register(ctx context.Context, s *server, questions []questio
 		if replies[i].message != nil {
 			continue
 		}
-		id := uint16(rand.Uint32())
-		for c.pending[id] != nil {
-			id++
-		}
-		msg, err := wire.AppendQuestion(nil, id, q.name, q.typ, q.class)
+		m, err := q.message()
 		if err != nil {
 			replies[i].err = err
 			continue
 		}
-		q.name, _, _, _ = wire.ReadQuestion(msg) // in the form in which it is read from the response
-
-		key := s.keyFor(msg, c.keys[s.tsig])
-		if q.class != wire.ClassIN { // Knot does not sign responses about its version
+		m.Id = dns.Id()
+		for c.pending[m.Id] != nil {
+			m.Id++
+		}
+		key := s.keyFor(m, c.keys[s.tsig])
+		if q.class != dns.ClassINET { // Knot does not sign responses about its version
 			key = nil
 		}
-		signed, verifier := key.Sign(msg, now)
-		out = binary.BigEndian.AppendUint16(out, uint16(len(signed)))
-		out = append(out, signed...)
+		signed, verifier, err := key.Sign(*m, now)
+		if err != nil {
+			replies[i].err = err
+			continue
+		}
+		out = appendFramed(out, signed)
 
 		replies[i] = reply{sent: now}
-		c.pending[id] = &pendingQuery{question: q, tsig: s.tsig, verifier: verifier, reply: &replies[i], batch: b}
-		ids = append(ids, id)
+		c.pending[m.Id] = &pendingQuery{question: m.Question[0], tsig: s.tsig, verifier: verifier, reply: &replies[i], batch: b}
+		ids = append(ids, m.Id)
 	}
 	b.left = len(ids)
 	return ids, b, out
@@ -283,30 +291,30 @@ func (c *queryConn) readReplies() {
 
 // deliver processes one message. An error concerns the whole connection.
 func (c *queryConn) deliver(msg []byte) error {
-	h, err := wire.ReadHeader(msg)
+	m, err := record.Read(msg)
 	if err != nil {
 		return err
 	}
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := c.pending[h.ID]
-	isQueryResponse := h.Response && h.Opcode == wire.OpQuery && !h.Truncated
-	if p == nil || !isQueryResponse || !p.isAnsweredBy(msg, h) {
+	p := c.pending[m.Id]
+	isQueryResponse := m.Response && m.Opcode == dns.OpcodeQuery && !m.Truncated
+	if p == nil || !isQueryResponse || !p.isAnsweredBy(m) {
 		return fmt.Errorf("%s sent something else instead of the response", c.addr)
 	}
-	delete(c.pending, h.ID)
+	delete(c.pending, m.Id)
 	c.answered = true
 	c.route.noteAnswer()
 	if isAbandoned := p.reply == nil; isAbandoned {
 		return nil
 	}
 
-	verifyErr := p.verify(msg, h, now)
+	verifyErr := p.verify(m, now)
 	if verifyErr != nil {
 		p.finish(reply{err: verifyErr, received: now})
 	} else {
-		p.finish(reply{message: msg, header: h, received: now, conn: c})
+		p.finish(reply{message: m, received: now, conn: c})
 	}
 	switch {
 	case !isSignatureError(verifyErr):
@@ -330,24 +338,24 @@ func (p *pendingQuery) finish(r reply) {
 }
 
 // isAnsweredBy reports whether a message repeats the question. An error response may lack it if the server could not parse the query.
-func (p *pendingQuery) isAnsweredBy(msg []byte, h wire.Header) bool {
-	if h.Counts[wire.QuestionCount] == 0 {
-		return h.Rcode != wire.NoError
+func (p *pendingQuery) isAnsweredBy(m *record.Response) bool {
+	if len(m.Question) == 0 {
+		return m.Rcode != dns.RcodeSuccess
 	}
-	name, typ, class, err := wire.ReadQuestion(msg)
-	return err == nil && name == p.name && typ == p.typ && class == p.class
+	got, want := m.Question[0], p.question
+	return strings.EqualFold(got.Name, want.Name) && got.Qtype == want.Qtype && got.Qclass == want.Qclass
 }
 
 // verify checks the signature. Error responses may be unsigned, because some servers cannot sign them. NOTAUTH in response to a query
 // always means that the signature was rejected (RFC 8945 §5.2).
-func (p *pendingQuery) verify(msg []byte, h wire.Header, now time.Time) error {
-	err := p.verifier.Verify(msg, now)
+func (p *pendingQuery) verify(m *record.Response, now time.Time) error {
+	err := p.verifier.Verify(m, now)
 	switch {
 	case isSignatureError(err):
 		return err
-	case h.Rcode == wire.NotAuth:
-		return &wire.SignatureError{Code: h.Rcode}
-	case h.Rcode == wire.NoError || h.Rcode == wire.NXDomain:
+	case m.Rcode == dns.RcodeNotAuth:
+		return &tsig.Error{Code: m.Rcode}
+	case m.Rcode == dns.RcodeSuccess || m.Rcode == dns.RcodeNameError:
 		return err
 	}
 	return nil

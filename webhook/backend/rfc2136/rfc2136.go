@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // Backend implements backend.Backend for the zones of one or several primary servers.
@@ -113,7 +114,7 @@ func (c Config) Limits() backend.Limits {
 	}
 	limitForDirectory(c.ActiveDirectory, &l)
 	for _, t := range recordScope().types {
-		name := t.String()
+		name := record.TypeName(t)
 		if l.Missing[name] != "" {
 			continue
 		}

@@ -8,15 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"sync"
 	"time"
 
+	"github.com/miekg/dns"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // server contains the connection settings of one primary.
@@ -42,11 +43,11 @@ type server struct {
 type connection struct {
 	net.Conn
 	route                 *route
-	keys                  map[TSIG]*wire.Key // the keys of the backends that have used it; GSS-TSIG has the zero TSIG
+	keys                  map[TSIG]*tsig.Key // the keys of the backends that have used it; GSS-TSIG has the zero TSIG
 	renewedAfterRejection bool               // a key was renewed after an unsigned rejection
 	answered              bool               // a response was received
 	in                    *bufio.Reader
-	out, buf              []byte
+	buf                   []byte
 	idleSince             time.Time
 	expiry                *time.Timer // closes it when it is idle
 }
@@ -152,32 +153,28 @@ func (s *session) giveBack() {
 }
 
 // key returns the key that signs the messages on the connection, or nil.
-func (s *session) key() *wire.Key { return s.conn.keys[s.server.tsig] }
+func (s *session) key() *tsig.Key { return s.conn.keys[s.server.tsig] }
 
 // answer is a server's response, which can have several messages.
 type answer struct {
 	session           *session
 	id                uint16
-	opcode            uint8
-	verifier          *wire.Verifier
+	opcode            int
+	verifier          *tsig.Verifier
 	unsignedRejection bool // REFUSED or NOTAUTH without a valid signature, which may not be from the server
-	Header            wire.Header
-	Message           []byte // valid until the next message is read
+	*record.Response       // valid until the next message is read
 }
-
-// buildMessage appends a message with the identifier to b.
-type buildMessage func(b []byte, id uint16) ([]byte, error)
 
 // request sends a message and reads the first message of the response. If the connection or the key has become invalid since the last
 // request, it sends the message again. This is safe: if an UPDATE was already executed, its prerequisites fail. The caller must call
 // giveBack.
-func (s *session) request(ctx context.Context, build buildMessage) (*answer, error) {
+func (s *session) request(ctx context.Context, m *dns.Msg) (*answer, error) {
 	for {
 		if err := s.connect(ctx); err != nil {
 			return nil, err
 		}
 		reused, begun := s.conn.answered, time.Now()
-		a, err := s.requestAfterHandshake(ctx, build)
+		a, err := s.requestAfterHandshake(ctx, m)
 		if err != nil {
 			s.close()
 			if reused && ctx.Err() == nil && isStale(err) {
@@ -202,47 +199,43 @@ func (s *session) request(ctx context.Context, build buildMessage) (*answer, err
 
 // requestAfterHandshake is requestOnce, but sends a small query first on a new TLS connection. BIND 9.18 closes the connection if it
 // receives the end of the handshake together with a message of nearly 64 KiB.
-func (s *session) requestAfterHandshake(ctx context.Context, build buildMessage) (*answer, error) {
+func (s *session) requestAfterHandshake(ctx context.Context, m *dns.Msg) (*answer, error) {
 	if s.server.tls != nil && !s.conn.answered {
-		if _, err := s.requestOnce(ctx, s.soaQuery); err != nil {
+		small, err := question{s.zone, dns.TypeSOA, dns.ClassINET}.message()
+		if err == nil {
+			_, err = s.requestOnce(ctx, small)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
-	return s.requestOnce(ctx, build)
+	return s.requestOnce(ctx, m)
 }
 
 // keyFor returns the key that signs the message, or nil.
-func (s *server) keyFor(msg []byte, key *wire.Key) *wire.Key {
-	if s.unsignedQueries && wire.OpcodeOf(msg) == wire.OpQuery {
+func (s *server) keyFor(m *dns.Msg, key *tsig.Key) *tsig.Key {
+	if s.unsignedQueries && m.Opcode == dns.OpcodeQuery {
 		return nil
 	}
 	return key
 }
 
-func (s *session) soaQuery(b []byte, id uint16) ([]byte, error) {
-	return wire.AppendQuery(b, id, s.zone, wire.SOA, nil)
-}
-
-func (s *session) requestOnce(ctx context.Context, build buildMessage) (*answer, error) {
+func (s *session) requestOnce(ctx context.Context, m *dns.Msg) (*answer, error) {
 	if s.conn == nil { // ctx has ended during the previous request
 		return nil, s.transportError(ctx, "send to", net.ErrClosed)
 	}
-	id := uint16(rand.Uint32())
-	framed, err := build(append(s.conn.out[:0], 0, 0), id) // two bytes are reserved for the length
+	m.Id = dns.Id()
+	signed, verifier, err := s.server.keyFor(m, s.key()).Sign(*m, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	length, msg := framed[:2], framed[2:]
-	signed, verifier := s.server.keyFor(msg, s.key()).Sign(msg, time.Now())
-	s.conn.out = append(length, signed...)
-	binary.BigEndian.PutUint16(s.conn.out, uint16(len(signed)))
 
 	stop := s.setDeadline(ctx)
 	defer stop()
-	if _, err := s.conn.Write(s.conn.out); err != nil {
+	if _, err := s.conn.Write(appendFramed(nil, signed)); err != nil {
 		return nil, s.transportError(ctx, "send to", err)
 	}
-	a := &answer{session: s, id: id, opcode: wire.OpcodeOf(signed), verifier: verifier}
+	a := &answer{session: s, id: m.Id, opcode: m.Opcode, verifier: verifier}
 	return a, a.readMessage(ctx)
 }
 
@@ -260,15 +253,15 @@ func (a *answer) readNext(ctx context.Context) error {
 // readMessage reads one message and checks that it responds to the request. The caller has set the deadline.
 func (a *answer) readMessage(ctx context.Context) error {
 	s := a.session
-	var err error
-	if a.Message, err = receive(s.conn.in, s.conn.buf); err != nil {
+	msg, err := receive(s.conn.in, s.conn.buf)
+	if err != nil {
 		return s.transportError(ctx, "read the answer of", err)
 	}
-	if a.Header, err = wire.ReadHeader(a.Message); err != nil {
+	if a.Response, err = record.Read(msg); err != nil {
 		return err
 	}
-	answersRequest := a.Header.Response && a.Header.ID == a.id && a.Header.Opcode == a.opcode
-	if !answersRequest || a.Header.Truncated {
+	answersRequest := a.MsgHdr.Response && a.Id == a.id && a.Opcode == a.opcode
+	if !answersRequest || a.Truncated {
 		s.close()
 		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
@@ -279,20 +272,25 @@ func (a *answer) readMessage(ctx context.Context) error {
 
 // verifySignature checks the signature of the current message. After an error, the connection is closed.
 func (a *answer) verifySignature() error {
-	err := a.verifier.Verify(a.Message, time.Now())
+	err := a.verifier.Verify(a.Response, time.Now())
 	if err == nil {
 		a.unsignedRejection = false
 		return nil
 	}
-	claimsSuccess := a.Header.Rcode == wire.NoError
+	claimsSuccess := a.Rcode == dns.RcodeSuccess
 	rejectsOurKey := isSignatureError(err)
 	if claimsSuccess || rejectsOurKey {
 		a.session.close()
 		return err
 	}
 	// Error responses may be unsigned: some servers cannot sign a response to a message that they could not parse.
-	a.unsignedRejection = a.Header.Rcode == wire.Refused || a.Header.Rcode == wire.NotAuth
+	a.unsignedRejection = a.Rcode == dns.RcodeRefused || a.Rcode == dns.RcodeNotAuth
 	return nil
+}
+
+// appendFramed appends a message with its length prefix.
+func appendFramed(b, msg []byte) []byte {
+	return append(binary.BigEndian.AppendUint16(b, uint16(len(msg))), msg...)
 }
 
 // receive reads one message with its length prefix. buf must have space for any message, or be nil.
@@ -356,14 +354,14 @@ func (s *session) openConnection(ctx context.Context) error {
 		return err
 	}
 	s.conn = &connection{
-		Conn: conn, route: s.server.route, keys: map[TSIG]*wire.Key{s.server.tsig: key},
-		in: bufio.NewReaderSize(conn, wire.MaxMessage), buf: make([]byte, wire.MaxMessage),
+		Conn: conn, route: s.server.route, keys: map[TSIG]*tsig.Key{s.server.tsig: key},
+		in: bufio.NewReaderSize(conn, dns.MaxMsgSize), buf: make([]byte, dns.MaxMsgSize),
 	}
 	return nil
 }
 
 // dial opens a connection with the current certificate files, and gets the key for it.
-func (s *server) dial(ctx context.Context) (_ net.Conn, _ *wire.Key, err error) {
+func (s *server) dial(ctx context.Context) (_ net.Conn, _ *tsig.Key, err error) {
 	defer func(begun time.Time) { s.route.noteFailure(ctx, begun, err) }(time.Now())
 	conn, err := s.dialServer(ctx)
 	if err != nil {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/gss"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // newKey returns the key that signs the messages on a new connection, or nil.
-type newKey func(ctx context.Context, conn net.Conn) (*wire.Key, error)
+type newKey func(ctx context.Context, conn net.Conn) (*tsig.Key, error)
 
 // signature reads the configured files. It returns the name of the signer for error texts, and a function that returns each server's
 // keys.
@@ -31,10 +31,10 @@ func (c Config) signature() (signer string, keys func(*server) newKey, err error
 
 // currentKey reads the key from its file for each connection. If the file cannot be read, for example while it is being written, the
 // last key is used.
-func (t TSIG) currentKey(key *wire.Key) newKey {
-	var last atomic.Pointer[wire.Key]
+func (t TSIG) currentKey(key *tsig.Key) newKey {
+	var last atomic.Pointer[tsig.Key]
 	last.Store(key)
-	return func(context.Context, net.Conn) (*wire.Key, error) {
+	return func(context.Context, net.Conn) (*tsig.Key, error) {
 		if key, err := t.key(); err == nil {
 			last.Store(key)
 		}

@@ -7,8 +7,10 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // fullTransferInterval is the maximum time between full transfers. Serials and differences do not show that a zone was restored to older
@@ -31,18 +33,18 @@ func (s *session) read(ctx context.Context) error {
 	if mayHaveRestarted || time.Now().After(s.nextFullTransfer) {
 		return s.transferAll(ctx)
 	}
-	if current.Version == s.copy.version {
+	if current.SOA == s.copy.version {
 		return nil
 	}
 	if current.Serial == s.copy.version.Serial {
 		return s.transferAll(ctx) // another field of the SOA has changed, and there are no differences between equal serials
 	}
-	return s.transferUpTo(ctx, current.Version)
+	return s.transferUpTo(ctx, current.SOA)
 }
 
 // transferUpTo updates the copy with the differences up to the announced version. If the server has none, or they lead to another version,
 // it transfers the whole zone.
-func (s *session) transferUpTo(ctx context.Context, announced wire.Version) error {
+func (s *session) transferUpTo(ctx context.Context, announced SOA) error {
 	serialHasRisen := Newer(announced.Serial, s.copy.version.Serial)
 	if err := s.transfer(ctx, s.copy); err != nil {
 		if isTransport(err) {
@@ -80,7 +82,7 @@ func (s *session) transferAll(ctx context.Context) error {
 
 // servedSOA is the answer to an SOA query.
 type servedSOA struct {
-	wire.Version
+	SOA
 	ttl  uint32
 	conn *queryConn // on which it was received
 }
@@ -90,25 +92,20 @@ func (s *session) querySOA(ctx context.Context) (servedSOA, error) {
 	if err := s.recentOutage(); err != nil {
 		return servedSOA{}, err
 	}
-	a := s.server.querier.query(ctx, []question{{s.zone, wire.SOA, wire.ClassIN}})[0]
+	a := s.server.querier.query(ctx, []question{{s.zone, dns.TypeSOA, dns.ClassINET}})[0]
 	if a.err != nil {
 		return servedSOA{}, a.err
 	}
 	s.roundTrip = a.received.Sub(a.sent)
-	if a.header.Rcode != wire.NoError {
-		return servedSOA{}, s.responseError("read", a.header.Rcode)
+	if a.message.Rcode != dns.RcodeSuccess {
+		return servedSOA{}, s.responseError("read", a.message.Rcode)
 	}
-	var r wire.Records
-	if err := r.Reset(a.message); err != nil {
-		return servedSOA{}, err
+	r := findSOA(a.message, s.zone)
+	if r == nil {
+		return servedSOA{}, fmt.Errorf("%s has no SOA record of the zone", s.server.addr)
 	}
-	for r.Next() {
-		if r.Type == wire.SOA && r.Name == s.zone {
-			v, err := r.Version()
-			return servedSOA{v, r.TTL, a.conn}, err
-		}
-	}
-	return servedSOA{}, errors.Join(r.Err(), fmt.Errorf("%s has no SOA record of the zone", s.server.addr))
+	soa, err := soaOf(r)
+	return servedSOA{soa, r.TTL, a.conn}, err
 }
 
 // transfer updates the copy with the differences since base, or with the whole zone if base is nil.
@@ -137,12 +134,15 @@ func (s *session) requestTransfer(ctx context.Context, t *transfer) error {
 		}
 		s.giveBack()
 	}()
-	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) {
-		if t.base == nil {
-			return wire.AppendQuery(b, id, s.zone, wire.AXFR, nil)
-		}
-		return wire.AppendQuery(b, id, s.zone, wire.IXFR, &t.base.version)
-	})
+	m, err := question{s.zone, dns.TypeAXFR, dns.ClassINET}.message()
+	if err != nil {
+		return err
+	}
+	if t.base != nil {
+		since := t.base.version
+		m.SetIxfr(m.Question[0].Name, since.Serial, dns.Fqdn(since.MName), dns.Fqdn(since.RName))
+	}
+	a, err := s.request(ctx, m)
 	if err == nil {
 		err = s.readTransfer(ctx, a, t)
 	}
@@ -166,21 +166,14 @@ func (s *session) replaceCopy(t *transfer) {
 
 // readTransfer passes the records of all messages of the response to t, and checks that the last message is signed.
 func (s *session) readTransfer(ctx context.Context, a *answer, t *transfer) error {
-	var r wire.Records
 	for {
-		if a.Header.Rcode != wire.NoError {
-			return s.responseError("transfer", a.Header.Rcode)
+		if a.Rcode != dns.RcodeSuccess {
+			return s.responseError("transfer", a.Rcode)
 		}
-		if err := r.Reset(a.Message); err != nil {
-			return err
-		}
-		for r.Next() {
-			if err := t.record(&r.Record); err != nil {
+		for i := range a.Answer {
+			if err := t.record(&a.Answer[i]); err != nil {
 				return err
 			}
-		}
-		if err := r.Err(); err != nil {
-			return err
 		}
 
 		if t.phase == opening { // the first message had no records
@@ -213,9 +206,9 @@ type transfer struct {
 	count int       // number of records read
 
 	phase      phase
-	target     wire.Version  // version of the zone on the server
+	target     SOA           // version of the zone on the server
 	soa        backend.RRset // the SOA record of target, if it is in the scope
-	stepTarget wire.Version  // version after the current difference
+	stepTarget SOA           // version after the current difference
 	full       *zoneCopy     // result of a full transfer
 	patch      *patch        // result of an incremental transfer
 
@@ -235,6 +228,7 @@ const (
 
 var (
 	errNoStart  = errors.New("the transfer does not start with the zone's SOA record")
+	errClass    = errors.New("a record of another class than IN")
 	errNoChain  = errors.New("the differences of the transfer do not follow each other")
 	errTrailing = errors.New("the transfer contains more records after its end")
 	errChanged  = errors.New("the zone changed during the transfer")
@@ -261,10 +255,13 @@ func (t *transfer) result() *zoneCopy {
 	return t.base // there were no differences
 }
 
-func (t *transfer) record(r *wire.Record) error {
+func (t *transfer) record(r *record.Record) error {
 	t.count++
-	if r.Type == wire.SOA && r.Name == t.zone {
-		v, err := r.Version()
+	if r.Class != dns.ClassINET {
+		return errClass
+	}
+	if r.Type == dns.TypeSOA && r.Name == t.zone {
+		v, err := soaOf(r)
 		if err != nil {
 			return err
 		}
@@ -295,7 +292,7 @@ func (t *transfer) record(r *wire.Record) error {
 }
 
 // boundary processes the zone's SOA record, which separates the parts of a transfer.
-func (t *transfer) boundary(v wire.Version) error {
+func (t *transfer) boundary(v SOA) error {
 	switch t.phase {
 	case opening:
 		t.target = v

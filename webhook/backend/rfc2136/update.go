@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // unit contains changes that are made together or not at all.
@@ -25,7 +27,7 @@ func (u *unit) find(name, typ string) *backend.Change {
 	return nil
 }
 
-func (u *unit) hasChange(name string, t wire.Type) bool { return u.find(name, t.String()) != nil }
+func (u *unit) hasChange(name string, t uint16) bool { return u.find(name, record.TypeName(t)) != nil }
 
 // add appends a change. Two changes of the same RRset are merged.
 func (u *unit) add(c backend.Change) {
@@ -44,69 +46,53 @@ func (u *unit) add(c backend.Change) {
 // first, because a server silently ignores a new record that conflicts with an existing CNAME, or a new CNAME that conflicts with other
 // records (RFC 2136 §3.4.2.2). Only at the apex, new NS records are added before the old NS records are deleted, because a server never
 // deletes the last NS record there (§3.4.2.4).
-func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
+func (u *unit) encode(m *updateMessage, existing *zoneCopy, sc *scope) {
 	keep := make([][]string, len(u.changes)) // indexed like u.changes: the values that are not written again
 	for i, c := range u.changes {
-		t, _ := wire.TypeOf(c.Key().Type)
+		t, _ := record.TypeOf(c.Key().Type)
 		if c.Old == nil {
 			u.requireAbsent(m, i, t, sc)
 			continue
 		}
-		err := u.requireOld(m, t, c.Old, existing)
-		if err != nil {
-			return err
-		}
-		if keep[i], err = deleteOld(m, t, c, existing); err != nil {
-			return err
-		}
+		u.requireOld(m, t, c.Old, existing)
+		keep[i] = deleteOld(m, t, c, existing)
 	}
-	return u.encodeNew(m, keep)
+	u.encodeNew(m, keep)
 }
 
 // deleteOld adds the deletion of a change's old records to the message. It returns the values that need not be written again.
-func deleteOld(m *wire.Update, t wire.Type, c backend.Change, existing *zoneCopy) (kept []string, err error) {
+func deleteOld(m *updateMessage, t uint16, c backend.Change, existing *zoneCopy) (kept []string) {
 	if isUnchanged(c) {
-		return nil, nil
+		return nil
 	}
-	if isApexNS(m.Zone(), c.Old.Name, t) {
-		return nil, nil // replaceApexNS deletes them later
+	if isApexNS(m.zone, c.Old.Name, t) {
+		return nil // replaceApexNS deletes them later
 	}
 	kept = keptValues(c, t, existing)
 	if len(kept) == 0 {
-		m.DeleteRRset(c.Old.Name, t)
-		return nil, nil
+		m.RemoveRRset(m.rrset(c.Old.Name, t))
+		return nil
 	}
-	return kept, deleteRecords(m, c.Old.Name, t, without(c.Old.Values, kept))
+	m.Remove(m.records(c.Old.Name, t, 0, without(c.Old.Values, kept)...))
+	return kept
 }
 
 // encodeNew adds the new records of the unit to the message. keep has the values of each change that are not written again.
-func (u *unit) encodeNew(m *wire.Update, keep [][]string) error {
-	var data []byte
+func (u *unit) encodeNew(m *updateMessage, keep [][]string) {
 	for i, c := range u.changes {
 		if c.New == nil || isUnchanged(c) {
 			continue
 		}
-		t, _ := wire.TypeOf(c.New.Type)
+		t, _ := record.TypeOf(c.New.Type)
 		if hasWireData := c.New.Attrs[AttrData] != ""; hasWireData {
-			if err := addVerbatim(m, c.New, t); err != nil {
-				return err
-			}
+			addVerbatim(m, c.New, t)
 			continue
 		}
-		for _, v := range without(c.New.Values, keep[i]) {
-			var err error
-			if data, err = wire.AppendData(data[:0], t, v); err != nil {
-				return err
-			}
-			m.Add(c.New.Name, t, uint32(c.New.TTL.Seconds()), data)
-		}
-		if c.Old != nil && isApexNS(m.Zone(), c.New.Name, t) {
-			if err := replaceApexNS(m, c); err != nil {
-				return err
-			}
+		m.Insert(m.records(c.New.Name, t, c.New.TTL, without(c.New.Values, keep[i])...))
+		if c.Old != nil && isApexNS(m.zone, c.New.Name, t) {
+			replaceApexNS(m, c)
 		}
 	}
-	return m.Err()
 }
 
 // isUnchanged reports whether a change requests the existing RRset, as external-dns does for the ownership record of every changed
@@ -118,8 +104,8 @@ func isUnchanged(c backend.Change) bool {
 // keptValues returns the values of an RRset that are not written again. This saves most of the work if many clusters have a TXT record at
 // one name. It returns nil if a server could silently fail to delete a single record: PowerDNS compares names in records case-sensitively
 // but TXT values case-insensitively, and a TXT record may be split into strings in an unusual way.
-func keptValues(c backend.Change, t wire.Type, existing *zoneCopy) []string {
-	isAddressOrText := t == wire.A || t == wire.AAAA || t == wire.TXT
+func keptValues(c backend.Change, t uint16, existing *zoneCopy) []string {
+	isAddressOrText := t == dns.TypeA || t == dns.TypeAAAA || t == dns.TypeTXT
 	if !isAddressOrText || c.Old == nil || c.New == nil {
 		return nil
 	}
@@ -144,61 +130,36 @@ func without(values, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return slices.Contains(others, v) })
 }
 
-func deleteRecords(m *wire.Update, name string, t wire.Type, values []string) error {
-	for _, v := range values {
-		data, err := wire.AppendData(nil, t, v)
-		if err != nil {
-			return err
-		}
-		m.DeleteRecord(name, t, data)
-	}
-	return nil
-}
-
 // replaceApexNS deletes the obsolete apex NS records individually, after the new records are added. Knot only changes the TTL of an RRset
 // when a record is added, so a change of the TTL adds and deletes a temporary record.
-func replaceApexNS(m *wire.Update, c backend.Change) error {
+func replaceApexNS(m *updateMessage, c backend.Change) {
 	values := without(c.Old.Values, c.New.Values)
 	if c.Old.TTL != c.New.TTL {
 		const temporary = "spokedns.invalid"
-		data, err := wire.AppendData(nil, wire.NS, temporary)
-		if err != nil {
-			return err
-		}
-		m.Add(c.New.Name, wire.NS, uint32(c.New.TTL.Seconds()), data)
+		m.Insert(m.records(c.New.Name, dns.TypeNS, c.New.TTL, temporary))
 		values = append(values, temporary)
 	}
-	return deleteRecords(m, c.Old.Name, wire.NS, values)
+	m.Remove(m.records(c.Old.Name, dns.TypeNS, 0, values...))
 }
 
 // requireOld adds the prerequisite that the RRset has exactly the old values.
-func (u *unit) requireOld(m *wire.Update, t wire.Type, old *backend.RRset, existing *zoneCopy) error {
+func (u *unit) requireOld(m *updateMessage, t uint16, old *backend.RRset, existing *zoneCopy) {
 	// PowerDNS ignores case when it compares TXT records, so an exact prerequisite for values such as "a" and "A" always fails. After
 	// repeated failures, such an RRset only has to exist.
 	if failedRepeatedly := u.tries > 1; failedRepeatedly && differOnlyInCase(old.Values) {
-		m.RequireSome(old.Name, t)
-		return nil
+		m.RRsetUsed(m.rrset(old.Name, t))
+		return
 	}
 	if unusual := unusualData(existing, old.Name, t); unusual != nil && existing.find(old.Name, t).Same(old) {
-		for _, data := range unusual {
-			m.RequireRecord(old.Name, t, data)
-		}
-		return nil
+		m.Used(m.verbatim(old.Name, t, 0, unusual...))
+		return
 	}
-	var data []byte
-	for _, v := range old.Values {
-		var err error
-		if data, err = wire.AppendData(data[:0], t, v); err != nil {
-			return err
-		}
-		m.RequireRecord(old.Name, t, data)
-	}
-	return nil
+	m.Used(m.records(old.Name, t, 0, old.Values...))
 }
 
 // unusualData returns the wire data of an existing RRset if it cannot be derived from the values, as for a TXT value "ab" that is stored
 // as "a" "b". Otherwise it returns nil.
-func unusualData(existing *zoneCopy, name string, t wire.Type) [][]byte {
+func unusualData(existing *zoneCopy, name string, t uint16) [][]byte {
 	if existing == nil { // the zone has not been transferred yet
 		return nil
 	}
@@ -220,32 +181,32 @@ func differOnlyInCase(values []string) bool {
 
 // requireAbsent adds the prerequisites for the RRset that the unit's i-th change creates: the name has no RRset of that type, and the
 // change would not leave a CNAME beside other records.
-func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
+func (u *unit) requireAbsent(m *updateMessage, i int, t uint16, sc *scope) {
 	name := u.changes[i].Key().Name
 	createdHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old == nil }
 	isFirstCreation := slices.IndexFunc(u.changes, createdHere) == i // prerequisites about the whole name are only added once
 	switch {
-	case u.expectsUnusedName(m.Zone(), name, t):
+	case u.expectsUnusedName(m.zone, name, t):
 		if isFirstCreation {
-			m.RequireUnused(name)
+			m.NameNotUsed(m.rrset(name, dns.TypeANY))
 		}
-	case t == wire.CNAME:
+	case t == dns.TypeCNAME:
 		u.requireRoomForCNAME(m, name, sc)
 	default:
-		m.RequireNone(name, t)
-		if isFirstCreation && !u.hasChange(name, wire.CNAME) {
-			m.RequireNone(name, wire.CNAME)
+		m.RRsetNotUsed(m.rrset(name, t))
+		if isFirstCreation && !u.hasChange(name, dns.TypeCNAME) {
+			m.RRsetNotUsed(m.rrset(name, dns.TypeCNAME))
 		}
 	}
 }
 
 // expectsUnusedName reports whether the unit creates an RRset of the type on the condition that its name has no records at all.
-func (u *unit) expectsUnusedName(zone, name string, t wire.Type) bool {
+func (u *unit) expectsUnusedName(zone, name string, t uint16) bool {
 	existsHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old != nil }
 	if slices.ContainsFunc(u.changes, existsHere) {
 		return false
 	}
-	if t == wire.CNAME {
+	if t == dns.TypeCNAME {
 		return true // it cannot share its name
 	}
 	// The first attempt assumes that a name below the apex is new, which needs one prerequisite instead of one for each type. If this is
@@ -254,10 +215,10 @@ func (u *unit) expectsUnusedName(zone, name string, t wire.Type) bool {
 }
 
 // requireRoomForCNAME adds the prerequisites for a CNAME that replaces other RRsets: the name has no RRsets apart from those.
-func (u *unit) requireRoomForCNAME(m *wire.Update, name string, sc *scope) {
+func (u *unit) requireRoomForCNAME(m *updateMessage, name string, sc *scope) {
 	for _, t := range sc.types {
-		if t == wire.CNAME || !u.hasChange(name, t) {
-			m.RequireNone(name, t)
+		if t == dns.TypeCNAME || !u.hasChange(name, t) {
+			m.RRsetNotUsed(m.rrset(name, t))
 		}
 	}
 }

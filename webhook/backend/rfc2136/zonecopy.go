@@ -5,15 +5,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // zoneCopy contains the records of a zone, limited to the scope, as one server had them at one version.
 type zoneCopy struct {
 	zone    string
 	scope   *scope
-	version wire.Version
+	version SOA
 	sets    []backend.RRset // returned to callers: never modified, only replaced
 	index   map[key]int32   // index of each RRset in sets
 	// verbatimData contains the wire data of RRsets that cannot be derived from their values, such as TXT records that are split into strings
@@ -22,12 +24,11 @@ type zoneCopy struct {
 
 	multiValue []int32 // while loading: indexes of the sets with more than one value
 	memory     int     // estimated size of the loaded records, see recordMemory
-	buf        []byte  // reused by value
 }
 
 type key struct {
 	name string
-	typ  wire.Type
+	typ  uint16
 }
 
 func newZoneCopy(zone string, sc *scope, size int) *zoneCopy {
@@ -38,7 +39,7 @@ func newZoneCopy(zone string, sc *scope, size int) *zoneCopy {
 }
 
 // find returns the RRset of a name and type, or nil.
-func (c *zoneCopy) find(name string, t wire.Type) *backend.RRset {
+func (c *zoneCopy) find(name string, t uint16) *backend.RRset {
 	if i, ok := c.index[key{name, t}]; ok {
 		return &c.sets[i]
 	}
@@ -47,16 +48,16 @@ func (c *zoneCopy) find(name string, t wire.Type) *backend.RRset {
 
 // get returns the RRset with the key, or nil.
 func (c *zoneCopy) get(k backend.Key) *backend.RRset {
-	t, _ := wire.TypeOf(k.Type)
+	t, _ := record.TypeOf(k.Type)
 	return c.find(k.Name, t)
 }
 
 // load adds a record of a full transfer. Call finish after the last one.
-func (c *zoneCopy) load(r *wire.Record) error {
+func (c *zoneCopy) load(r *record.Record) error {
 	if !c.scope.wants(c.zone, r) {
 		return nil
 	}
-	value, err := c.value(r)
+	value, err := r.Value()
 	if err != nil {
 		return err
 	}
@@ -73,7 +74,7 @@ func (c *zoneCopy) load(r *wire.Record) error {
 		}
 		c.index[k] = int32(len(c.sets))
 		c.sets = append(c.sets, backend.RRset{
-			Key: backend.Key{Name: r.Name, Type: r.Type.String()}, TTL: seconds(r.TTL), Values: []string{value},
+			Key: backend.Key{Name: r.Name, Type: record.TypeName(r.Type)}, TTL: seconds(r.TTL), Values: []string{value},
 		})
 		return nil
 	}
@@ -86,7 +87,7 @@ func (c *zoneCopy) load(r *wire.Record) error {
 }
 
 // keepUnusual maintains c.unusual for a loaded record. As soon as one record of an RRset is unusual, the data of all its records is stored.
-func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) {
+func (c *zoneCopy) keepUnusual(k key, r *record.Record, value string) (err error) {
 	data, stored := r.Unusual(), c.verbatimData[k]
 	isUnusual, followsUnusual := data != nil, stored != nil
 	if !isUnusual && !followsUnusual {
@@ -98,7 +99,7 @@ func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) 
 		}
 	}
 	if !isUnusual {
-		if data, err = wire.AppendData(nil, r.Type, value); err != nil {
+		if data, err = record.Data(r.Type, value); err != nil {
 			return err
 		}
 	}
@@ -114,7 +115,7 @@ func (c *zoneCopy) encodeLoaded(k key) ([][]byte, error) {
 	}
 	var records [][]byte
 	for _, v := range loaded.Values {
-		data, err := wire.AppendData(nil, k.typ, v)
+		data, err := record.Data(k.typ, v)
 		if err != nil {
 			return nil, err
 		}
@@ -124,14 +125,14 @@ func (c *zoneCopy) encodeLoaded(k key) ([][]byte, error) {
 }
 
 // finish sorts the values after loading and adds the SOA record, unless soa is empty.
-func (c *zoneCopy) finish(v wire.Version, soa backend.RRset) *zoneCopy {
+func (c *zoneCopy) finish(v SOA, soa backend.RRset) *zoneCopy {
 	for _, i := range c.multiValue {
 		set := &c.sets[i]
 		slices.Sort(set.Values)
 		set.Values = slices.Compact(set.Values)
 	}
 	if soa.Values != nil {
-		c.index[key{soa.Name, wire.SOA}] = int32(len(c.sets))
+		c.index[key{soa.Name, dns.TypeSOA}] = int32(len(c.sets))
 		c.sets = append(c.sets, soa)
 	}
 	c.sets = slices.Clone(c.sets) // releases unused capacity, up to half of the memory
@@ -152,15 +153,6 @@ func (c *zoneCopy) reuse(earlier *zoneCopy) {
 		}
 	}
 	c.sets, c.index = earlier.sets, earlier.index
-}
-
-func (c *zoneCopy) value(r *wire.Record) (string, error) {
-	text, err := r.AppendValue(c.buf[:0])
-	if err != nil {
-		return "", err
-	}
-	c.buf = text
-	return string(text), nil
 }
 
 func seconds(ttl uint32) time.Duration { return time.Duration(ttl) * time.Second }
@@ -188,8 +180,8 @@ func newPatch(base *zoneCopy) *patch {
 }
 
 // edit returns the patch's own copy of the record's RRset, and the record's value.
-func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
-	value, err := p.base.value(r)
+func (p *patch) edit(r *record.Record) (*backend.RRset, string, error) {
+	value, err := r.Value()
 	if err != nil {
 		return nil, "", err
 	}
@@ -201,7 +193,7 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 
 	e := p.edits[k]
 	if e == nil {
-		e = &backend.RRset{Key: backend.Key{Name: r.Name, Type: r.Type.String()}}
+		e = &backend.RRset{Key: backend.Key{Name: r.Name, Type: record.TypeName(r.Type)}}
 		if old := p.base.find(r.Name, r.Type); old != nil {
 			e.TTL = old.TTL
 			e.Values = slices.Clone(old.Values)
@@ -211,7 +203,7 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	return e, value, nil
 }
 
-func (p *patch) remove(r *wire.Record) error {
+func (p *patch) remove(r *record.Record) error {
 	if !p.base.scope.wants(p.base.zone, r) {
 		return nil
 	}
@@ -227,7 +219,7 @@ func (p *patch) remove(r *wire.Record) error {
 	return nil
 }
 
-func (p *patch) add(r *wire.Record) error {
+func (p *patch) add(r *record.Record) error {
 	if !p.base.scope.wants(p.base.zone, r) {
 		return nil
 	}
@@ -245,14 +237,14 @@ func (p *patch) add(r *wire.Record) error {
 
 // put replaces a whole RRset. The zero RRset is ignored.
 func (p *patch) put(set backend.RRset) {
-	if t, ok := wire.TypeOf(set.Type); ok {
+	if t, ok := record.TypeOf(set.Type); ok {
 		p.edits[key{set.Name, t}] = &set
 	}
 }
 
 // commit returns the later version of the zone. RRsets that were returned to callers do not change. The base must not be used
 // afterwards.
-func (p *patch) commit(v wire.Version) *zoneCopy {
+func (p *patch) commit(v SOA) *zoneCopy {
 	next := &zoneCopy{
 		zone: p.base.zone, scope: p.base.scope, version: v, sets: <-p.sets, index: p.base.index, verbatimData: p.base.verbatimData,
 	}
@@ -286,7 +278,7 @@ func (c *zoneCopy) deleteSet(k key) {
 	last := len(c.sets) - 1
 	if int(i) != last {
 		moved := c.sets[last]
-		t, _ := wire.TypeOf(moved.Type)
+		t, _ := record.TypeOf(moved.Type)
 		c.sets[i] = moved
 		c.index[key{moved.Name, t}] = i
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // Zones manages whole zones on one server, primary or secondary. It reads and writes the SOA record, the apex NS records and all
@@ -56,12 +56,12 @@ func zoneLimits(c Config, sc *scope) backend.Limits {
 	l.Missing = map[string]string{}
 	l.Attrs = []string{AttrData}
 	for t := range dns.TypeToString {
-		if t := wire.Type(t); madeByServer(t) {
-			l.Missing[t.String()] = "servers create it themselves, or it cannot be in a zone"
+		if madeByServer(t) {
+			l.Missing[record.TypeName(t)] = "servers create it themselves, or it cannot be in a zone"
 		}
 	}
 	for _, t := range sc.types {
-		name := t.String()
+		name := record.TypeName(t)
 		l.Types = append(l.Types, name)
 		if name != "CNAME" {
 			l.ApexTypes = append(l.ApexTypes, name)
@@ -80,7 +80,7 @@ func (z *Zones) Transfer(ctx context.Context, zone string) ([]backend.RRset, SOA
 		err := s.refresh(ctx)
 		if err == nil {
 			sets = s.copy.sets
-			soa = SOA(s.copy.version)
+			soa = s.copy.version
 		}
 		return err
 	})

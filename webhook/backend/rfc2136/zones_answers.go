@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/miekg/dns"
+
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // Mismatch is a response that differs from the expected RRset.
@@ -33,11 +35,11 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 	errs := make([]error, len(want))
 	questions := make([]question, len(want))
 	for i, r := range want {
-		t, ok := wire.TypeOf(r.Type)
+		t, ok := record.TypeOf(r.Type)
 		if !ok {
 			errs[i] = fmt.Errorf("%s: type %q is not known", r.Key, r.Type)
 		}
-		questions[i] = question{queryName(r.Name), t, wire.ClassIN}
+		questions[i] = question{queryName(r.Name), t, dns.ClassINET}
 	}
 
 	replies := z.server.querier.query(ctx, questions)
@@ -54,7 +56,7 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 			errs[i] = &Mismatch{r.Key, z.server.addr, got.mismatch(r)}
 			existsUnexpectedly := len(r.Values) == 0 && len(got.values) > 0
 			if name, ok := sibling(r.Name, zone); ok && existsUnexpectedly {
-				unexpected = append(unexpected, unexpectedAnswer{i, got, question{name, questions[i].typ, wire.ClassIN}})
+				unexpected = append(unexpected, unexpectedAnswer{i, got, question{name, questions[i].typ, dns.ClassINET}})
 			}
 		}
 	}
@@ -113,7 +115,7 @@ func (z *Zones) readReply(zone string, q question, r reply) (got rrsetAnswer, er
 
 // rrsetAnswer is the content of a response about one RRset.
 type rrsetAnswer struct {
-	rcode     wire.Rcode
+	rcode     int
 	authority bool // the response is authoritative, or a referral of the zone
 	values    []string
 	ttl       time.Duration
@@ -121,66 +123,48 @@ type rrsetAnswer struct {
 
 // readAnswer returns the queried RRset from an authoritative answer or a referral. A referral has the name servers in the authority
 // section and their glue in the additional section.
-func readAnswer(zone string, q question, msg []byte) (rrsetAnswer, error) {
-	h, err := wire.ReadHeader(msg)
-	if err != nil {
-		return rrsetAnswer{}, err
-	}
-	var r wire.Records
-	if err := r.ResetAll(msg); err != nil {
-		return rrsetAnswer{}, err
-	}
-
-	var found [wire.Additional + 1]rrsetAnswer // by section
-	delegated := ""                            // the child zone of a referral
-	for r.Next() {
-		if isReferralFor(&r, zone, q.name) {
+func readAnswer(zone string, q question, m *record.Response) (rrsetAnswer, error) {
+	delegated := "" // the child zone of a referral
+	for _, r := range m.Authority {
+		isChildZone := r.Name != zone && backend.InZone(r.Name, zone)
+		if r.Type == dns.TypeNS && r.Class == dns.ClassINET && isChildZone && backend.InZone(q.name, r.Name) {
 			delegated = r.Name
 		}
-		if r.Name != q.name || r.Type != q.typ {
+	}
+
+	var section []record.Record
+	isReferral := m.Rcode == dns.RcodeSuccess && len(m.Answer) == 0 && delegated != ""
+	switch {
+	case m.Authoritative:
+		section = m.Answer
+	case isReferral && delegated == q.name && q.typ == dns.TypeNS:
+		section = m.Authority
+	case isReferral:
+		section = m.Additional
+	default:
+		return rrsetAnswer{rcode: m.Rcode}, m.Err
+	}
+
+	got := rrsetAnswer{rcode: m.Rcode, authority: true}
+	for _, r := range section {
+		if r.Name != q.name || r.Type != q.typ || r.Class != dns.ClassINET {
 			continue
 		}
-		value, err := r.AppendValue(nil)
+		value, err := r.Value()
 		if err != nil {
 			return rrsetAnswer{}, err
 		}
-		section := &found[r.Section]
-		section.values = append(section.values, string(value))
-		section.ttl = seconds(r.TTL)
+		got.values, got.ttl = append(got.values, value), seconds(r.TTL)
 	}
-
-	var got rrsetAnswer
-	isReferral := h.Rcode == wire.NoError && h.Counts[wire.AnswerCount] == 0 && delegated != ""
-	switch {
-	case h.Authority:
-		got = found[wire.Answer]
-	case isReferral && delegated == q.name && q.typ == wire.NS:
-		got = found[wire.Authority]
-	case isReferral:
-		got = found[wire.Additional]
-	default:
-		return rrsetAnswer{rcode: h.Rcode}, r.Err()
-	}
-	got.rcode = h.Rcode
-	got.authority = true
 	slices.Sort(got.values)
 	got.values = slices.Compact(got.values)
-	return got, r.Err()
-}
-
-// isReferralFor reports whether the current record delegates a child zone that contains the name.
-func isReferralFor(r *wire.Records, zone, name string) bool {
-	if r.Section != wire.Authority || r.Type != wire.NS {
-		return false
-	}
-	isChildZone := r.Name != zone && backend.InZone(r.Name, zone)
-	return isChildZone && backend.InZone(name, r.Name)
+	return got, m.Err
 }
 
 // matches reports whether the answer equals the RRset.
 func (a rrsetAnswer) matches(want backend.RRset) bool {
-	absentAsWanted := a.rcode == wire.NXDomain && len(want.Values) == 0
-	rcodeMatches := a.rcode == wire.NoError || absentAsWanted
+	absentAsWanted := a.rcode == dns.RcodeNameError && len(want.Values) == 0
+	rcodeMatches := a.rcode == dns.RcodeSuccess || absentAsWanted
 	if !a.authority || !rcodeMatches {
 		return false
 	}
@@ -203,8 +187,8 @@ func (a rrsetAnswer) mismatch(want backend.RRset) string {
 		}
 	}
 	switch {
-	case a.rcode != wire.NoError && len(a.values) == 0:
-		return fmt.Sprintf("answers %s instead of %s", a.rcode, wanted)
+	case a.rcode != dns.RcodeSuccess && len(a.values) == 0:
+		return fmt.Sprintf("answers %s instead of %s", record.CodeName(a.rcode), wanted)
 	case !a.authority:
 		return fmt.Sprintf("answers without authority instead of %s", wanted)
 	case len(a.values) == 0:

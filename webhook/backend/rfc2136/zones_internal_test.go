@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // A server reports its time in whole seconds. Its clock may be right if that second overlaps the time between query and response.
@@ -52,9 +52,9 @@ func TestZoneScopeOmitsTypesThatServersCreate(t *testing.T) {
 	sc := zoneScope()
 	types := map[string]bool{}
 	for i, typ := range sc.types {
-		types[typ.String()] = true
-		if i > 0 && sc.types[i-1].String() >= typ.String() {
-			t.Errorf("%s is sorted after %s", typ, sc.types[i-1])
+		types[record.TypeName(typ)] = true
+		if i > 0 && record.TypeName(sc.types[i-1]) >= record.TypeName(typ) {
+			t.Errorf("%s is sorted after %s", dns.Type(typ), dns.Type(sc.types[i-1]))
 		}
 	}
 
@@ -107,10 +107,14 @@ func FuzzAnswer(f *testing.F) {
 	seed(notAuthoritative, "", "www.example.org. 60 NS ns.www.example.org.", "www.example.org. 60 A 192.0.2.1")
 	seed(notAuthoritative, "", "example.org. 60 NS www.example.org.", "www.example.org. 60 A 192.0.2.1")
 
-	q := question{"www.example.org", wire.A, wire.ClassIN}
+	q := question{"www.example.org", dns.TypeA, dns.ClassINET}
 	want := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{"192.0.2.1"}}
 	f.Fuzz(func(t *testing.T, msg []byte) {
-		got, err := readAnswer("example.org", q, msg)
+		response, err := record.Read(msg)
+		if err != nil {
+			return
+		}
+		got, err := readAnswer("example.org", q, response)
 		if err != nil || !got.matches(want) {
 			return
 		}

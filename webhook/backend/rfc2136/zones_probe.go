@@ -11,7 +11,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 // Identity is the version and the clock of a server.
@@ -30,11 +31,11 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	z.mu.Lock()
 	zone := z.lastQueried
 	z.mu.Unlock()
-	replies := z.server.querier.query(ctx, []question{{"version.bind", wire.TXT, wire.ClassChaos}, {zone, wire.SOA, wire.ClassIN}})
+	replies := z.server.querier.query(ctx, []question{{"version.bind", dns.TypeTXT, dns.ClassCHAOS}, {zone, dns.TypeSOA, dns.ClassINET}})
 
 	var id Identity
 	for _, r := range replies {
-		var refused *wire.SignatureError
+		var refused *tsig.Error
 		switch {
 		case errors.As(r.err, &refused) && !refused.Server.IsZero(): // the server rejects our time, and reports its own
 			id.Skew = skew(r.sent, r.received, refused.Server)
@@ -45,7 +46,7 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 		}
 	}
 	var m dns.Msg
-	if versionReply := replies[0]; m.Unpack(versionReply.message) == nil {
+	if versionReply := replies[0]; versionReply.err == nil && m.Unpack(versionReply.message.Raw) == nil {
 		for _, rr := range m.Answer {
 			if txt, ok := rr.(*dns.TXT); ok {
 				id.Version = strings.Join(txt.Txt, "")
@@ -71,12 +72,12 @@ func skew(sent, received, serverTime time.Time) time.Duration {
 // DS returns the data of the DS records (SHA-256, RFC 4509) for the parent zone, sorted: one record for each key signing key that the
 // server publishes (RFC 4034 §5). The result is empty for an unsigned zone. DS returns the same errors as the method SOA.
 func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
-	r := z.server.querier.query(ctx, []question{{zone, wire.Type(dns.TypeDNSKEY), wire.ClassIN}})[0]
+	r := z.server.querier.query(ctx, []question{{zone, dns.TypeDNSKEY, dns.ClassINET}})[0]
 	if err := z.checkServed("rfc2136: keys of", zone, r); err != nil {
 		return nil, err
 	}
 	var m dns.Msg
-	if err := m.Unpack(r.message); err != nil {
+	if err := m.Unpack(r.message.Raw); err != nil {
 		return nil, z.failed("rfc2136: keys of", zone, err)
 	}
 
@@ -101,23 +102,13 @@ func (z *Zones) SOA(ctx context.Context, zone string) (SOA, error) {
 	z.mu.Lock()
 	z.lastQueried = zone
 	z.mu.Unlock()
-	r := z.server.querier.query(ctx, []question{{zone, wire.SOA, wire.ClassIN}})[0]
+	r := z.server.querier.query(ctx, []question{{zone, dns.TypeSOA, dns.ClassINET}})[0]
 	if err := z.checkServed("rfc2136: authority of", zone, r); err != nil {
 		return SOA{}, err
 	}
 
-	var records wire.Records
-	if err := records.Reset(r.message); err != nil {
-		return SOA{}, z.failed("rfc2136: authority of", zone, err)
-	}
-	for records.Next() {
-		if records.Type == wire.SOA && records.Name == zone {
-			v, err := records.Version()
-			return SOA(v), err
-		}
-	}
-	if err := records.Err(); err != nil {
-		return SOA{}, z.failed("rfc2136: authority of", zone, err)
+	if soa := findSOA(r.message, zone); soa != nil {
+		return soaOf(soa)
 	}
 	return SOA{}, &NotServed{Zone: zone, Rcode: "NOERROR"}
 }
@@ -135,8 +126,8 @@ func (z *Zones) checkServed(op, zone string, r reply) error {
 	switch {
 	case r.err != nil:
 		return z.failed(op, zone, r.err)
-	case r.header.Rcode != wire.NoError || !r.header.Authority:
-		return &NotServed{Zone: zone, Rcode: r.header.Rcode.String()}
+	case r.message.Rcode != dns.RcodeSuccess || !r.message.Authoritative:
+		return &NotServed{Zone: zone, Rcode: record.CodeName(r.message.Rcode)}
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // SOA is the data of an SOA record (RFC 1035 §3.3.13). Names are canonical, times are in seconds.
@@ -19,12 +19,30 @@ type SOA struct {
 
 // ParseSOA parses the value of an SOA RRset.
 func ParseSOA(value string) (SOA, error) {
-	data, err := wire.AppendData(nil, wire.SOA, value)
+	data, err := record.Data(dns.TypeSOA, value)
 	if err != nil {
 		return SOA{}, err
 	}
-	v, err := wire.ReadVersion(data)
-	return SOA(v), err
+	return soaOf(record.Of(dns.TypeSOA, data))
+}
+
+// soaOf decodes an SOA record. If two results for a zone are equal, it has not changed.
+func soaOf(r *record.Record) (SOA, error) {
+	s, err := r.SOA()
+	if err != nil {
+		return SOA{}, err
+	}
+	return SOA{record.Name(s.Ns), record.Name(s.Mbox), s.Serial, s.Refresh, s.Retry, s.Expire, s.Minttl}, nil
+}
+
+// findSOA returns the zone's SOA record in an answer, or nil.
+func findSOA(m *record.Response, zone string) *record.Record {
+	for i, r := range m.Answer {
+		if r.Type == dns.TypeSOA && r.Class == dns.ClassINET && r.Name == zone {
+			return &m.Answer[i]
+		}
+	}
+	return nil
 }
 
 // Value returns the value of an SOA RRset in the form of Presentation.
@@ -42,9 +60,9 @@ func (s SOA) Same(o SOA) bool {
 }
 
 // soaRRset converts an SOA record to an RRset.
-func soaRRset(r *wire.Record) (backend.RRset, error) {
-	value, err := r.AppendValue(nil)
-	return backend.RRset{Key: backend.Key{Name: r.Name, Type: "SOA"}, TTL: seconds(r.TTL), Values: []string{string(value)}}, err
+func soaRRset(r *record.Record) (backend.RRset, error) {
+	value, err := r.Value()
+	return backend.RRset{Key: backend.Key{Name: r.Name, Type: "SOA"}, TTL: seconds(r.TTL), Values: []string{value}}, err
 }
 
 // soaChange is a parsed change of the SOA.
@@ -113,50 +131,42 @@ func (sc soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
 // applySOA writes the SOA and then checks it: a server silently ignores an SOA record if its serial is not higher than the current one
 // (RFC 2136 §3.4.2.2). PowerDNS ignores only the TTL, which is then not written again.
 func (s *session) applySOA(ctx context.Context, sc soaChange) error {
-	message, err := wire.NewUpdate(s.zone)
-	if err != nil {
-		return err
-	}
 	for try := range maxTries + 1 { // each round checks what the previous one has written
 		served, err := s.querySOA(ctx)
 		if err != nil {
 			return err
 		}
-		existing, ttl := served.Version, served.ttl
-		wasWritten := try > 0 && SOA(existing).Same(sc.new)
+		existing, ttl := served.SOA, served.ttl
+		wasWritten := try > 0 && existing.Same(sc.new)
 		if wasWritten && ttl != sc.ttl {
 			s.keepsSOATTL = true
 		}
 		if s.keepsSOATTL {
 			ttl = sc.ttl // the server's own TTL does not count as a difference
 		}
-		write, err := sc.decide(SOA(existing), ttl)
+		write, err := sc.decide(existing, ttl)
 		if err != nil {
 			return err
 		}
 		if write == nil {
 			return nil // the server has the requested SOA
 		}
-		if err := s.sendSOA(ctx, message, *write, sc.ttl); err != nil {
+		if err := s.sendSOA(ctx, *write, sc.ttl); err != nil {
 			return err
 		}
 	}
 	return errSOAIgnored
 }
 
-// sendSOA sends an update with only the SOA record. It reuses message.
-func (s *session) sendSOA(ctx context.Context, message *wire.Update, soa SOA, ttl uint32) error {
-	data, err := wire.AppendData(nil, wire.SOA, soa.Value())
-	if err != nil {
-		return err
-	}
-	message.Reset()
-	message.Add(s.zone, wire.SOA, ttl, data)
+// sendSOA sends an update with only the SOA record.
+func (s *session) sendSOA(ctx context.Context, soa SOA, ttl uint32) error {
+	message := newUpdateMessage(s.zone)
+	message.Insert(message.records(s.zone, dns.TypeSOA, seconds(ttl), soa.Value()))
 	code, err := s.send(ctx, message)
 	if err != nil {
 		return err
 	}
-	if code != wire.NoError {
+	if code != dns.RcodeSuccess {
 		return s.responseError("update", code)
 	}
 	return nil

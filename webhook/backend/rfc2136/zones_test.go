@@ -377,3 +377,23 @@ func TestInvalidateCausesAFullTransferForTheSameSerial(t *testing.T) {
 		t.Errorf("the queries are %q, want a full transfer last", got)
 	}
 }
+
+// The library cannot decode this HTTPS record, whose target has a reserved label type.
+func TestAnUnreadableRecordDoesNotFailATransfer(t *testing.T) {
+	t.Parallel()
+	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
+		m := message(t, q, "SOA 1", "www 60 A 192.0.2.1", "SOA 1")
+		head := dns.RR_Header{Name: "www.example.org.", Rrtype: dns.TypeHTTPS, Class: dns.ClassINET, Ttl: 60}
+		m.Answer = slices.Insert(m.Answer, 1, dns.RR(&dns.RFC3597{Hdr: head, Rdata: "000180"}))
+		return []*dns.Msg{m}
+	})
+	listed, err := f.open().List(t.Context(), zone)
+	if err != nil {
+		t.Fatal(err)
+	}
+	requireRows(t, listed, []string{"www.example.org A 1m0s 192.0.2.1"})
+	whole, _, err := f.zones().Transfer(t.Context(), zone)
+	if err != nil || !rows(whole)[`www.example.org HTTPS 1m0s \# 3 000180`] {
+		t.Errorf("the zone is %v (%v)", whole, err)
+	}
+}

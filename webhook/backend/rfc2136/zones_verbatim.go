@@ -1,13 +1,14 @@
 package rfc2136
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/record"
 )
 
 // AttrData is the attribute of an RRset whose values do not determine its records, such as TXT records with several short strings. It
@@ -34,7 +35,7 @@ func (z *Zones) Verbatim(ctx context.Context, zone string, sets []backend.RRset)
 
 // addDataAttribute sets AttrData of an RRset, if the copy has wire data for it.
 func (c *zoneCopy) addDataAttribute(set *backend.RRset) {
-	t, _ := wire.TypeOf(set.Type)
+	t, _ := record.TypeOf(set.Type)
 	wireRecords := c.verbatimData[key{set.Name, t}]
 	if len(wireRecords) == 0 {
 		return
@@ -50,13 +51,10 @@ func (c *zoneCopy) addDataAttribute(set *backend.RRset) {
 }
 
 // addVerbatim adds the records in the attribute AttrData to an UPDATE message.
-func addVerbatim(m *wire.Update, set *backend.RRset, t wire.Type) error {
+func addVerbatim(m *updateMessage, set *backend.RRset, t uint16) {
 	for text := range strings.FieldsSeq(set.Attrs[AttrData]) {
 		data, err := hex.DecodeString(text)
-		if err != nil {
-			return err
-		}
-		m.Add(set.Name, t, uint32(set.TTL.Seconds()), data)
+		m.err = cmp.Or(m.err, err)
+		m.Insert(m.verbatim(set.Name, t, set.TTL, data))
 	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package wire
+package record
 
 import (
 	"bytes"
@@ -19,23 +19,18 @@ import (
 const genericPrefix = `\#`
 
 // Text returns the canonical text of a record's data, or an error if the data is invalid for the type.
-func Text(t Type, data []byte) (string, error) {
-	if !t.HasText() {
-		other := readOther(t, data, 0, len(data))
-		isKnownType := dns.TypeToRR[uint16(t)] != nil
-		if other.malformed && isKnownType {
-			return "", errData(t)
-		}
-		return other.text, nil
+func Text(t uint16, data []byte) (string, error) {
+	r := Of(t, data)
+	if isKnownType := dns.TypeToRR[t] != nil; isKnownType && !HasText(t) && r.readOther().malformed {
+		return "", errData(t)
 	}
-	b, err := appendDataText(nil, data, 0, len(data), t)
-	return string(b), err
+	return r.Value()
 }
 
-// appendOtherData encodes a text in the library's format or in that of RFC 3597.
-func appendOtherData(b []byte, t Type, value string) ([]byte, error) {
+// otherTypeData encodes a text in the library's format or in that of RFC 3597.
+func otherTypeData(t uint16, value string) ([]byte, error) {
 	if strings.HasPrefix(strings.TrimSpace(value), genericPrefix) {
-		return appendGenericData(b, t, value)
+		return genericData(t, value)
 	}
 	rr, err := parseOther(t, value)
 	if err != nil {
@@ -44,38 +39,38 @@ func appendOtherData(b []byte, t Type, value string) ([]byte, error) {
 	lowerNames(reflect.ValueOf(rr).Elem())
 	data, err := pack(rr)
 	if err != nil || len(data) == 0 {
-		return nil, fmt.Errorf("%q is not a value of type %s", value, t)
+		return nil, fmt.Errorf("%q is not a value of type %s", value, dns.Type(t))
 	}
-	return append(b, data...), nil
+	return data, nil
 }
 
-func parseOther(t Type, value string) (dns.RR, error) {
+func parseOther(t uint16, value string) (dns.RR, error) {
 	if strings.ContainsAny(value, "\n\r") {
-		return nil, fmt.Errorf("%q is not a value of type %s: must be one line", value, t)
+		return nil, fmt.Errorf("%q is not a value of type %s: must be one line", value, dns.Type(t))
 	}
-	line := ". 0 IN " + t.String() + " " + value
+	line := ". 0 IN " + TypeName(t) + " " + value
 	const noOrigin, rootOrigin = "", "."
 	rr, err := parseLine(line, noOrigin)
 	if err != nil {
 		// A name may lack its final dot. The root as origin completes it, but would also turn "@" into the root.
 		if strings.Contains(" "+value+" ", " @ ") {
-			return nil, fmt.Errorf("%q is not a value of type %s: must have complete names instead of @", value, t)
+			return nil, fmt.Errorf("%q is not a value of type %s: must have complete names instead of @", value, dns.Type(t))
 		}
 		rr, err = parseLine(line, rootOrigin)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a value of type %s: %w", value, t, err)
+		return nil, fmt.Errorf("%q is not a value of type %s: %w", value, dns.Type(t), err)
 	}
 	if n := minFields(t); rr == nil || len(strings.Fields(value)) < n {
-		return nil, fmt.Errorf("%q is not a value of type %s: must have at least %d fields", value, t, max(n, 1))
+		return nil, fmt.Errorf("%q is not a value of type %s: must have at least %d fields", value, dns.Type(t), max(n, 1))
 	}
 	return rr, nil
 }
 
 // minFields returns the minimum number of fields of types without optional fields. The library interprets missing fields at the end as
 // zero or empty.
-func minFields(t Type) int {
-	switch uint16(t) {
+func minFields(t uint16) int {
+	switch t {
 	case dns.TypeSOA:
 		return 7
 	case dns.TypeTLSA, dns.TypeSMIMEA, dns.TypeDS, dns.TypeCERT:
@@ -94,17 +89,17 @@ func parseLine(line, origin string) (dns.RR, error) {
 	return rr, p.Err()
 }
 
-func appendGenericData(b []byte, t Type, value string) ([]byte, error) {
+func genericData(t uint16, value string) ([]byte, error) {
 	fields := strings.Fields(value)
 	if len(fields) > 1 && fields[0] == genericPrefix {
 		data, err := hex.DecodeString(strings.Join(fields[2:], ""))
 		length, lengthErr := strconv.ParseUint(fields[1], 10, 16)
 		hasStatedLength := lengthErr == nil && len(data) == int(length)
 		if err == nil && hasStatedLength {
-			return append(b, data...), nil
+			return data, nil
 		}
 	}
-	return nil, fmt.Errorf(`%q is not a value of type %s: must be \# <length> <hexadecimal digits>`, value, t)
+	return nil, fmt.Errorf(`%q is not a value of type %s: must be \# <length> <hexadecimal digits>`, value, dns.Type(t))
 }
 
 // otherData is the data of a record whose type has no text format of our own.
@@ -115,27 +110,26 @@ type otherData struct {
 	malformed bool   // invalid for the type
 }
 
-// readOther reads the record data msg[off:end]. The text is the library's if that encodes to the same data again, otherwise generic.
-func readOther(t Type, msg []byte, off, end int) otherData {
-	other := readWithLibrary(t, msg, off, end)
-	encoded, err := appendOtherData(nil, t, other.text)
+// readOther reads the record's data. The text is the library's if that encodes to the same data again, otherwise generic.
+func (r *Record) readOther() otherData {
+	other := r.readWithLibrary()
+	encoded, err := otherTypeData(r.Type, other.text)
 	if isLossless := err == nil && bytes.Equal(encoded, other.data); !isLossless {
 		other.text = strings.TrimSpace(fmt.Sprintf("%s %d %x", genericPrefix, len(other.data), other.data))
 	}
 	return other
 }
 
-// readWithLibrary reads the record data msg[off:end]. If the library cannot parse or reproduce it, the result has the received bytes and no
-// text.
-func readWithLibrary(t Type, msg []byte, off, end int) otherData {
-	received := msg[off:end]
-	rr := unpack(t, msg, off, end)
+// readWithLibrary reads the record's data. If the library cannot parse or reproduce it, the result has the received bytes and no text.
+func (r *Record) readWithLibrary() otherData {
+	received := r.data()
+	rr := r.unpack()
 	if rr == nil {
 		return otherData{raw: received, data: received, malformed: true}
 	}
 	lacksLastField := strings.HasSuffix(rr.String(), " ")
 	uncompressed, err := pack(rr)
-	isReproduced := bytes.Equal(uncompressed, received) || mayBeCompressed(t) // compressed data cannot be compared
+	isReproduced := bytes.Equal(uncompressed, received) || mayBeCompressed(r.Type) // compressed data cannot be compared
 	if err != nil || !isReproduced {
 		return otherData{raw: received, data: received, malformed: lacksLastField}
 	}
@@ -149,19 +143,9 @@ func readWithLibrary(t Type, msg []byte, off, end int) otherData {
 	return otherData{text: text, raw: uncompressed, data: lowered, malformed: lacksLastField}
 }
 
-// unpack parses the record data msg[off:end] with the library. It returns nil if the data is invalid for the type.
-func unpack(t Type, msg []byte, off, end int) dns.RR {
-	head := dns.RR_Header{Name: ".", Rrtype: uint16(t), Class: ClassIN, Rdlength: uint16(end - off)}
-	rr, next, err := dns.UnpackRRWithHeader(head, msg[:end], off)
-	if err != nil || next != end || end == off {
-		return nil
-	}
-	return rr
-}
-
 // mayBeCompressed reports whether names in the data of a type may be compressed (RFC 3597 §4).
-func mayBeCompressed(t Type) bool {
-	switch uint16(t) {
+func mayBeCompressed(t uint16) bool {
+	switch t {
 	case dns.TypeSOA, dns.TypeMB, dns.TypeMG, dns.TypeMR, dns.TypeMD, dns.TypeMF, dns.TypeMINFO,
 		dns.TypeRP, dns.TypeAFSDB, dns.TypeRT, dns.TypePX:
 		return true
@@ -171,13 +155,13 @@ func mayBeCompressed(t Type) bool {
 
 // pack returns the uncompressed data of a record.
 func pack(rr dns.RR) ([]byte, error) {
-	const head = 1 + recordFieldsLen // the root's name, type, class, TTL and length
+	const head = 1 + FieldsLen // the root's name, type, class, TTL and length
 	const compress = false
 	rr.Header().Name = "."
 	b := make([]byte, dns.Len(rr)+head)
 	end, err := dns.PackRR(rr, b, 0, nil, compress)
 	if err != nil { // the length is an estimate
-		b = make([]byte, MaxMessage)
+		b = make([]byte, dns.MaxMsgSize)
 		if end, err = dns.PackRR(rr, b, 0, nil, compress); err != nil {
 			return nil, err
 		}

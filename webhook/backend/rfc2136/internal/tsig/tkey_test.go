@@ -1,4 +1,4 @@
-package wire_test
+package tsig_test
 
 import (
 	"encoding/hex"
@@ -7,15 +7,15 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
 )
 
 const tokenQueryID = 4711
 
 // tokenResponse returns the server's response to a message with a token.
-func tokenResponse(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
+func tokenResponse(t testing.TB, change func(*dns.Msg, *dns.TKEY)) tsig.Token {
 	t.Helper()
-	msg, err := wire.AppendToken(nil, tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
+	msg, err := tsig.TokenQuery(tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func tokenResponse(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token, err := wire.ReadToken(answer, tokenQueryID, "1.spokedns")
+	token, err := tsig.ReadToken(answer, tokenQueryID, "1.spokedns")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,13 +49,13 @@ func tokenResponse(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 
 func TestReadTokenParsesTKEYResponses(t *testing.T) {
 	got := tokenResponse(t, func(*dns.Msg, *dns.TKEY) {})
-	if string(got.Data) != "theirs" || got.Lifetime != time.Minute || got.Refused != wire.NoError {
+	if string(got.Data) != "theirs" || got.Lifetime != time.Minute || got.Refused != dns.RcodeSuccess {
 		t.Errorf("%+v", got)
 	}
-	if got := tokenResponse(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.HasTKEY {
+	if got := tokenResponse(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != dns.RcodeBadKey || !got.HasTKEY {
 		t.Errorf("a refused token: %+v", got)
 	}
-	if got := tokenResponse(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != wire.Refused || got.HasTKEY {
+	if got := tokenResponse(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != dns.RcodeRefused || got.HasTKEY {
 		t.Errorf("a server without GSS contexts: %+v", got)
 	}
 	if got := tokenResponse(t, func(_ *dns.Msg, k *dns.TKEY) { k.Expiration = 0 }); got.Lifetime != 0 {
@@ -64,7 +64,7 @@ func TestReadTokenParsesTKEYResponses(t *testing.T) {
 }
 
 func FuzzReadToken(f *testing.F) {
-	msg, _ := wire.AppendToken(nil, tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
+	msg, _ := tsig.TokenQuery(tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
 	f.Add(msg)
-	f.Fuzz(func(_ *testing.T, msg []byte) { _, _ = wire.ReadToken(msg, tokenQueryID, "1.spokedns") })
+	f.Fuzz(func(_ *testing.T, msg []byte) { _, _ = tsig.ReadToken(msg, tokenQueryID, "1.spokedns") })
 }
