@@ -278,7 +278,7 @@ func TestFillsMakeWeightsAddUp(t *testing.T) {
 	})
 }
 
-// FuzzDecode checks that decode and its fast path, scan, agree with encoding/json, and that encoding does not change a value.
+// FuzzDecode checks that decode agrees with encoding/json, and that encoding does not change a value.
 func FuzzDecode(f *testing.F) {
 	for _, s := range []string{
 		`{}`, `{"host":"192.0.2.1","port":-1,"priority":-1,"ttl":300,"targetstrip":1,"group":"www.example.org"}`,
@@ -291,11 +291,6 @@ func FuzzDecode(f *testing.F) {
 		var want service
 		jsonErr := json.Unmarshal(value, &want)
 		agreesWithJSON := func(got service) bool { return jsonErr == nil && got == want }
-
-		var scanned service
-		if scanned.scan(value) && !agreesWithJSON(scanned) {
-			t.Fatalf("%q is scanned as %+v; it is %+v, %v", value, scanned, want, jsonErr)
-		}
 
 		decoded, decodeErr := decode(value)
 		bothFail := decodeErr != nil && jsonErr != nil

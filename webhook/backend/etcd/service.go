@@ -233,54 +233,17 @@ func stripLabels(host string, n int) string {
 	return rest
 }
 
-// encode returns the service as JSON, several times faster than encoding/json.
+// encode returns the service as JSON.
 func (s *service) encode() string {
-	var buf [512]byte
-	b := append(buf[:0], '{')
-	addName := func(n string) {
-		if len(b) > 1 { // not the first field
-			b = append(b, ',')
-		}
-		b = append(b, '"')
-		b = append(b, n...)
-		b = append(b, '"', ':')
-	}
-	addText := func(n, v string) {
-		if v != "" {
-			addName(n)
-			b = appendString(b, v)
-		}
-	}
-	addNumber := func(n string, v int64) {
-		if v != 0 {
-			addName(n)
-			b = strconv.AppendInt(b, v, 10)
-		}
-	}
-
-	addText("host", s.Host)
-	addNumber("port", int64(s.Port))
-	addNumber("priority", int64(s.Priority))
-	addNumber("weight", int64(s.Weight))
-	addText("text", s.Text)
-	if s.Mail {
-		addName("mail")
-		b = append(b, "true"...)
-	}
-	addNumber("ttl", int64(s.TTL))
-	addNumber("targetstrip", int64(s.TargetStrip))
-	addText("group", s.Group)
-	return string(append(b, '}'))
+	b, _ := json.Marshal(s) // strings and numbers cannot fail
+	return string(b)
 }
 
-func appendString(b []byte, v string) []byte {
-	for i := range len(v) {
-		if c := v[i]; !isPrintableASCII(c) || c == '"' || c == '\\' {
-			quoted, _ := json.Marshal(v) // a string cannot fail
-			return append(b, quoted...)
-		}
+// decode parses the value of a key with the same library as CoreDNS. If it fails, CoreDNS responds with SERVFAIL for the name and all names
+// above.
+func decode(value []byte) (s service, _ error) {
+	if err := json.Unmarshal(value, &s); err != nil {
+		return service{}, fmt.Errorf("CoreDNS cannot read it: %w", err)
 	}
-	b = append(b, '"')
-	b = append(b, v...)
-	return append(b, '"')
+	return s, nil
 }
