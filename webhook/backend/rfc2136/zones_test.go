@@ -286,6 +286,28 @@ func TestAnSOAChangeIsIndependentOfItsUnit(t *testing.T) {
 	}
 }
 
+func TestFewConnectionsAreKept(t *testing.T) {
+	t.Parallel()
+	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
+		m := message(t, q, "SOA 1", "SOA 1")
+		for i := range m.Answer {
+			m.Answer[i].Header().Name = q.Question[0].Name
+		}
+		return []*dns.Msg{m}
+	})
+	z := f.zones()
+	for round := range 3 {
+		for i := range 50 {
+			if _, _, err := z.Transfer(t.Context(), fmt.Sprintf("z%d.example.org", i)); err != nil {
+				t.Fatalf("round %d: %v", round, err)
+			}
+		}
+	}
+	if n := f.maxConnected.Load(); n > 4 {
+		t.Errorf("%d connections were open at once", n)
+	}
+}
+
 // interruptedContext calls interrupt when a call first waits with it.
 type interruptedContext struct {
 	context.Context
