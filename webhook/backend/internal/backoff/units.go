@@ -201,6 +201,9 @@ func sameChange(a, b backend.Change) bool {
 func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existing Existing, result error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	if result == nil && len(u.failed) == 0 && len(u.queues) == 0 {
+		return // there is nothing to note or to forget, so the changes need not be grouped
+	}
 	if u.failed == nil {
 		u.failed, u.queues = map[string]*failedUnit{}, queues{}
 	}
