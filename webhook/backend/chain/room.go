@@ -16,25 +16,18 @@ import (
 // deleting and creating it, and continue after an error. A new record in the same request could then take the room of that value.
 
 // stage is a group of units that never share a request with other units. Stages are sent in this order.
-type stage int
+type stage = backend.Stage
 
 const (
-	needingNoRoom stage = iota
-	extendingNames
-	addingNames
-	stages // the number of stages
+	needingNoRoom = backend.NeedingNoRoom
+	addingNames   = backend.AddingName
+	stages        = addingNames + 1 // the number of stages
 )
 
 // byStage returns the changes of each stage.
 func byStage(changes []backend.Change) (all [stages][]backend.Change) {
 	for _, unit := range backend.Units(changes) {
-		s := addingNames
-		switch {
-		case backend.Growth(unit...) <= 0:
-			s = needingNoRoom
-		case slices.ContainsFunc(unit, func(c backend.Change) bool { return c.Old != nil }):
-			s = extendingNames
-		}
+		s := max(backend.StageOf(unit), needingNoRoom) // deletions need no request of their own
 		all[s] = append(all[s], unit...)
 	}
 	return all

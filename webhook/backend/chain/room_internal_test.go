@@ -234,8 +234,8 @@ func TestStages(t *testing.T) {
 		"an update":          {[]backend.Change{{Old: one, New: address("www", "192.0.2.2")}}, needingNoRoom},
 		"a deletion":         {[]backend.Change{{Old: two}}, needingNoRoom},
 		"another type":       {[]backend.Change{{Old: one}, {New: record("www", "CNAME", "lb.example.net")}}, needingNoRoom},
-		"a further address":  {[]backend.Change{{Old: one, New: two}}, extendingNames},
-		"a further RRset":    {[]backend.Change{{Old: one, New: one}, {New: record("www", "AAAA", "2001:db8::1")}}, extendingNames},
+		"a further address":  {[]backend.Change{{Old: one, New: two}}, backend.ExtendingName},
+		"a further RRset":    {[]backend.Change{{Old: one, New: one}, {New: record("www", "AAAA", "2001:db8::1")}}, backend.ExtendingName},
 		"a name that is new": {[]backend.Change{{New: one}}, addingNames},
 	} {
 		if got := byStage(c.unit); !slices.Equal(got[c.want], c.unit) {

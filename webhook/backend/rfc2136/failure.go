@@ -89,7 +89,7 @@ func (s *session) unitResponseError(u *unit, code int) error {
 				"and BIND accepts only %d unless `max-records-per-type` is raised", s.server.addr, c.Key(), len(c.New.Values), maxRecordsPerType)}
 		}
 	}
-	if before, after := u.records(); after > before {
+	if backend.Growth(u.changes...) > 0 {
 		switch code {
 		case dns.RcodeServerFailure:
 			return mayBeFull{fmt.Errorf("%w; the zone may be full (BIND's `max-records`)", s.responseError("update", code))}

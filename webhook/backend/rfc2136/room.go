@@ -1,6 +1,7 @@
 package rfc2136
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -27,28 +28,5 @@ func (b *Backend) refusedIn(zone string) *backoff.Units {
 
 // sortForRoom orders units for a zone that may be full: those that free room are first, and new names get what the published ones leave.
 func sortForRoom(units []*unit) {
-	const deletion, change, creation = 0, 1, 2
-	rank := func(u *unit) int {
-		switch before, after := u.records(); {
-		case after == 0:
-			return deletion
-		case before == 0:
-			return creation
-		}
-		return change
-	}
-	slices.SortStableFunc(units, func(a, b *unit) int { return rank(a) - rank(b) })
-}
-
-// records counts the records of the unit before and after its changes.
-func (u *unit) records() (before, after int) {
-	for _, c := range u.changes {
-		if c.Old != nil {
-			before += len(c.Old.Values)
-		}
-		if c.New != nil {
-			after += len(c.New.Values)
-		}
-	}
-	return before, after
+	slices.SortStableFunc(units, func(a, b *unit) int { return cmp.Compare(backend.StageOf(a.changes), backend.StageOf(b.changes)) })
 }
