@@ -18,7 +18,9 @@ type scope struct {
 
 // recordScope is the scope for publishing names in a zone that is managed elsewhere.
 func recordScope() *scope {
-	return &scope{types: []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeCNAME, dns.TypeMX, dns.TypeNAPTR, dns.TypeNS, dns.TypePTR, dns.TypeSRV, dns.TypeTXT}}
+	return &scope{types: []uint16{
+		dns.TypeA, dns.TypeAAAA, dns.TypeCNAME, dns.TypeMX, dns.TypeNAPTR, dns.TypeNS, dns.TypePTR, dns.TypeSRV, dns.TypeTXT,
+	}}
 }
 
 // wants reports whether the record is in the scope. With recordScope, its type must be in Limits, backend.Name must accept its name, and
