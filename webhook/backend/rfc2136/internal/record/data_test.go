@@ -245,6 +245,9 @@ func FuzzRecords(f *testing.F) {
 			return
 		}
 		for _, r := range m.Answer {
+			if r.Class != dns.ClassINET {
+				return // a transfer ends here
+			}
 			if owner, err := record.Data(dns.TypeCNAME, r.Name); err != nil || len(owner) > 255 {
 				t.Fatalf("the name %q cannot be written again: %v", r.Name, err)
 			}
