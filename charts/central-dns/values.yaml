@@ -115,8 +115,7 @@ etcd:
     pullPolicy: IfNotPresent
   # Number of etcd members. Do not change it later.
   replicas: 3
-  # Whether a member that has lost its data joins etcd again automatically. Requires setup.enabled. Auto means yes, unless setup.image is
-  # pinned and its tag does not begin with the chart's version, because such an image may be too old for this.
+  # Whether a member that has lost its data joins etcd again automatically. Requires setup.enabled. Auto and Always mean yes.
   rejoin: Auto
   # Volume claim of each member. To enlarge the volumes after the installation, edit the PersistentVolumeClaims instead of this value.
   storage:

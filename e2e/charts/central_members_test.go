@@ -32,13 +32,10 @@ type etcdMembers struct {
 	running                              [3]*stack.Part
 }
 
-// An init container copies corednsconfig from the setup image into etcd's pods. If that image is pinned without the chart's version, it
-// may be older, so the pods have the init container only with rejoin=Always.
-func TestEtcdDoesNotDependOnAnImageThatMayBeOlder(t *testing.T) {
+// An init container copies corednsconfig from the setup image into etcd's pods, to start their members.
+func TestEtcdMembersRejoinUnlessThatIsTurnedOff(t *testing.T) {
 	for values, wantInitContainer := range map[string]bool{
-		"etcd.rejoin=Auto": true, "etcd.rejoin=Never": false, "setup.image.tag=0.1.0": false, "setup.image.tag=mine,etcd.rejoin=Always": true,
-		"setup.image.tag=" + version(t) + "-0a1b2c3d": true, "setup.image.tag=" + version(t) + "1": false,
-		"setup.image.digest=" + someDigest: false,
+		"etcd.rejoin=Auto": true, "etcd.rejoin=Always": true, "etcd.rejoin=Never": false, "setup.enabled=false": false,
 	} {
 		text, err := manifest(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", values)
 		hasInitContainer := strings.Contains(text, "copy-program")

@@ -62,8 +62,6 @@ func withoutImages(t *testing.T, dir, values string, args ...string) []string {
 // A mirror, a digest or another tag of the same program must change nothing but the image.
 func TestValuesAboutImagesChangeNothingElse(t *testing.T) {
 	ourTag := version(t)
-	// These features are off by default if our own image may be of an earlier release. They do not affect names, and have their own tests.
-	fixed := map[string]string{"central-dns": "etcd.rejoin=Always", "corednsconfig": "join=true"}
 	for _, chart := range chartNames(t) {
 		if chart == "spokedns" { // it has no images of its own
 			continue
@@ -74,20 +72,32 @@ func TestValuesAboutImagesChangeNothingElse(t *testing.T) {
 			t.Fatal(err)
 		}
 		files := []string{"testdata/" + chart + "/least.yaml"}
-		if chart == "webhook" {
+		switch chart {
+		case "webhook":
 			files = append(files, "testdata/webhook/providers.yaml", filterValues, serverValues(t, chart, "{}"))
+		case "corednsconfig":
+			files = append(files, yamlFile(t, "{join: true, global: {spokednsRegistry: registry.example.org/spokedns}}"))
 		}
 		for _, file := range files {
-			want := withoutImages(t, dir, file, "--set", fixed[chart])
+			want := withoutImages(t, dir, file)
 			for _, v := range chartdoc.Leaves(values) {
 				for _, variant := range imageVariants(t, v, ourTag) {
-					got := withoutImages(t, dir, file, "--set", fixed[chart], "--set", v.Path+"="+variant)
+					got := withoutImages(t, dir, file, "--set", v.Path+"="+variant)
 					if diff := cmp.Diff(want, got); diff != "" {
 						t.Errorf("%s with %s=%s: -want +got\n%s", file, v.Path, variant, diff)
 					}
 				}
 			}
 		}
+	}
+}
+
+// The hook for an uninstallation is only rendered with a cluster.
+func (s server) rendersTheRemovalForAPinnedImage(t *testing.T) {
+	text, err := helm(t, "template", "pinned", chartDir(t, "corednsconfig"), "--values", "testdata/corednsconfig/least.yaml",
+		"--set", "image.digest="+someDigest, "--dry-run=server", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig)
+	if err != nil || !strings.Contains(text, "name: pinned-corednsconfig-removal\n") {
+		t.Errorf("want the Job that removes the DNSForwardings (error: %v):\n%s", err, text)
 	}
 }
 

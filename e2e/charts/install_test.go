@@ -30,6 +30,7 @@ func TestHelmInstalls(t *testing.T) {
 	t.Run("an upgrade keeps the annotation prefix", func(t *testing.T) { s.on(t).keepsAnnotations(t) })
 	t.Run("the commands in the notes work", func(t *testing.T) { s.on(t).leadsToAFirstName(t) })
 	t.Run("hooks suit the tool that installs them", func(t *testing.T) { s.on(t).choosesHooksByTool(t) })
+	t.Run("a pinned image keeps its hooks", func(t *testing.T) { s.on(t).rendersTheRemovalForAPinnedImage(t) })
 	s.applyThirdPartyCRDs()
 	t.Run("upgrades work between any two values files", func(t *testing.T) { s.on(t).changesValues(t) })
 	t.Run("an invalid landscape is rejected", func(t *testing.T) { s.on(t).refusesAWrongLandscape(t) })

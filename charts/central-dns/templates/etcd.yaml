@@ -1,10 +1,7 @@
 {{- if not .Values.etcd.endpoints }}
 {{- $name := include "central.fullname" . }}
 {{- $who := list . "etcd" }}
-{{- /* The image of an earlier release lacks the command that starts a member. */}}
-{{- $hasOwnImage := include "central.isOfThisRelease" (list . .Values.setup.image) }}
-{{- $isWanted := get (dict "Auto" $hasOwnImage "Always" true "Never" false) (.Values.etcd.rejoin | default "Auto") }}
-{{- $rejoins := and $isWanted .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
+{{- $rejoins := and (ne (toString .Values.etcd.rejoin) "Never") .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
 {{- $members := list }}
 {{- range $i, $host := (include "central.members" . | fromJson).hosts }}
 {{- $members = append $members (printf "%s-etcd-%d=https://%s:2380" $name $i $host) }}

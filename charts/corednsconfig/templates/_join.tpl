@@ -8,13 +8,12 @@
 
 {{- /*
 The value of --central-mode, or nothing if corednsconfig gets no access to the central DNS. After join is turned off, the clusters must still
-lose their credentials. Argo CD has no lookup, so corednsconfig always keeps its access if it may read the CA's Secret anyway. A pinned
-image may be too old for that.
+lose their credentials. Argo CD has no lookup, so corednsconfig always keeps its access if it may read the CA's Secret anyway.
 */ -}}
 {{- define "corednsconfig.centralMode" -}}
 {{- if .Values.join -}}
 Join
-{{- else if and .Values.rbac.create (not .Values.secretsNamespace) (include "corednsconfig.isOfThisRelease" (list . .Values.image)) -}}
+{{- else if and .Values.rbac.create (not .Values.secretsNamespace) -}}
 Leave
 {{- else if (lookup "v1" "ConfigMap" .Release.Namespace (print .Values.lease "-subdomains")).data -}}
 Leave

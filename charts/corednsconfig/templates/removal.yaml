@@ -1,10 +1,9 @@
 {{- /*
 Deletes the release's DNSForwardings before it is uninstalled, while the controller can still remove their rules. Argo CD, which cannot read
-the cluster, would also run the Job if the objects are to stay. It gets the order from their sync wave instead. A pinned image may be too
-old to run without names.
+the cluster, would also run the Job if the objects are to stay. It gets the order from their sync wave instead.
 */ -}}
 {{- $names := include "corednsconfig.forwardingNames" . | splitList " " | compact }}
-{{- if and .Values.removal.enabled (or $names (include "corednsconfig.isOfThisRelease" (list . .Values.image))) (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- if and .Values.removal.enabled (lookup "v1" "Secret" .Release.Namespace "") }}
 {{- $deployment := include (print .Template.BasePath "/deployment.yaml") . | fromYaml }}
 {{- $name := $deployment.metadata.name }}
 {{- $job := dict "root" . "program" "corednsconfig" "name" $name "pod" $deployment.spec.template "names" $names "patience" .Values.removal.patience }}

@@ -298,7 +298,6 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.uid}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
             - {name: STARTUP_CHECKSUM, value: "1e103d74e68a1252"}

@@ -59,9 +59,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- /* Where the webhook listens. With providers it is another port, because external-dns as a server always uses 8888. */ -}}
 {{- define "webhook.listen" -}}127.0.0.1:{{ ternary 8887 8888 (not (empty .Values.providers)) }}{{- end }}
 
-{{- /* Release 0.1 has no /labels. */ -}}
-{{- define "webhook.url" -}}http://{{ include "webhook.listen" . }}{{ if not (regexMatch "^v?0[.]1[.]" (toString .Values.image.tag)) }}/labels{{ end }}{{- end }}
-
 {{- /* Containers of the providers: external-dns's own (sidecars, which must start before the webhook and stop after it), or those with
 other images. Some of these use the webhook's port for health checks, and continue without if it is in use. */ -}}
 {{- define "webhook.providers" -}}
@@ -489,8 +486,8 @@ old one's volume, and not with drain. */ -}}
 {{- if and $cluster (or (gt (int .Values.replicas) 1) (not $claims)) (not .Values.drain) (not .Values.companionOnly) }}yes{{ end -}}
 {{- end }}
 
-{{- /* "true" if the running pod does not use the Lease, because it is from an earlier chart or has drain: it must stop before another one
-may write. Always empty in "helm template". */ -}}
+{{- /* "true" if the running pod does not use the Lease, for example because of drain: it must stop before another one may write.
+Always empty in "helm template". */ -}}
 {{- define "webhook.unelected" -}}
 {{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "webhook.fullname" .) -}}
 {{- $elects := false -}}

@@ -101,7 +101,6 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.uid}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: {{ .Values.externalDNS.image.tag | toString | splitList "@" | first | quote }}} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: {{ include "webhook.furtherFlags" . | quote }}}
             - {name: STARTUP_CHECKSUM, value: {{ include "webhook.startup" . | quote }}}
@@ -172,7 +171,7 @@ spec:
           imagePullPolicy: {{ .Values.externalDNS.image.pullPolicy }}
           args:
             - --provider=webhook
-            - --webhook-provider-url={{ include "webhook.url" . }}
+            - --webhook-provider-url=http://{{ include "webhook.listen" . }}/labels
             {{- if $standsBy }}
             - --webhook-provider-read-timeout=25h
             {{- end }}

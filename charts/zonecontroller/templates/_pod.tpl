@@ -27,14 +27,6 @@ that wait for it, ambient mode is blocked by the NetworkPolicies, and the Jobs a
 {{- toYaml (set (include "zonecontroller.podLabels" . | fromYaml) "sidecar.istio.io/inject" "false") -}}
 {{- end }}
 
-{{- /* "true" if one of our images is known to have the chart's version. It takes a list of the chart's context and the image's values.
-Mirrors and make deploy add a suffix to the tag. */ -}}
-{{- define "zonecontroller.isOfThisRelease" -}}
-{{- $version := (first .).Chart.AppVersion -}}
-{{- $tag := (last .).tag | default "" | toString -}}
-{{- if or (regexMatch (printf "^v?%s($|[-_@])" (regexQuoteMeta $version)) $tag) (not (or $tag (last .).digest)) -}}true{{- end -}}
-{{- end }}
-
 {{- /* GKE only admits pods of a system priority class beside a quota for that class. This one limits nothing. The arguments are the chart's
 context and its labels. */ -}}
 {{- define "zonecontroller.priorityQuota" -}}

@@ -60,7 +60,7 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             {{- if and .Values.removal.enabled .Values.rbac.create }}
-            - {name: DEPLOYMENT, value: {{ include "zonecontroller.fullname" . | quote }}} # a variable, because older images lack the flag
+            - {name: DEPLOYMENT, value: {{ include "zonecontroller.fullname" . | quote }}}
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
