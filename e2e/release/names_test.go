@@ -32,9 +32,6 @@ func (h *suite) installScenarios() {
 	}
 }
 
-// hasScenario reports whether the installed charts have the scenario of a namespace.
-func (h *suite) hasScenario(namespace string) bool { return slices.Contains(h.namespaces, namespace) }
-
 // applyIngress makes an Ingress with an address.
 func (h *suite) applyIngress(name, class, host, address string) {
 	h.Helper()
@@ -54,15 +51,6 @@ func (h *suite) centralAddr() string {
 	return h.serviceAddr(release.Center, release.Release+"-central-dns")
 }
 
-// nameServerAddrs returns the address of a name server Service in the cluster, or nil if the installed charts have no name servers.
-func (h *suite) nameServerAddrs(service string) []string {
-	h.Helper()
-	if !h.hasScenario(release.NothingYet) {
-		return nil
-	}
-	return []string{h.serviceAddr(release.NothingYet, service)}
-}
-
 // serviceAddr returns the address at which the host reaches a DNS Service.
 func (h *suite) serviceAddr(namespace, service string) string {
 	h.Helper()
@@ -80,15 +68,12 @@ func (h *suite) publishesNames() {
 	))
 	h.must(h.Address(h.Context(), "default", "service/bank", "10.2.0.10"))
 
-	public := append(h.nameServerAddrs("public-dns"), h.Public.Addr, h.OnPremises.Addr)
-	if h.hasScenario(release.PowerDNS) {
-		public = append(public, h.PowerDNS.Addr)
-	}
+	public := []string{h.serviceAddr(release.NothingYet, "public-dns"), h.Public.Addr, h.OnPremises.Addr, h.PowerDNS.Addr}
 	for _, server := range public {
 		h.awaitAnswer(server, shop, "A", hub)
 		h.awaitNoAddress(server, "admin.example.org")
 	}
-	for _, server := range append(h.nameServerAddrs("internal-dns"), h.centralAddr()) {
+	for _, server := range []string{h.serviceAddr(release.NothingYet, "internal-dns"), h.centralAddr()} {
 		h.awaitAnswer(server, shop, "A", "10.1.0.10")
 		h.awaitAnswer(server, "admin.example.org", "A", "10.1.0.11")
 	}

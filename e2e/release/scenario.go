@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/pki"
@@ -142,21 +140,7 @@ func (e *Environment) Args(verb string, s Scenario, more ...string) []string {
 	for _, set := range s.Set {
 		args = append(args, "--set-json", set)
 	}
-	return withViewPositions(example, append(args, more...))
-}
-
-// listedView matches an entry of config.views in the examples of earlier releases, which have a list.
-var listedView = regexp.MustCompile(`(?m)^      - name: (public|internal)$`)
-
-// withViewPositions replaces the names of views in helm's arguments by their positions, if the example has a list of views.
-func withViewPositions(example string, args []string) []string {
-	text, _ := os.ReadFile(example) // helm reports a missing file
-	for position, view := range listedView.FindAllStringSubmatch(string(text), -1) {
-		for i := range args {
-			args[i] = strings.Replace(args[i], "config.views."+view[1]+".", fmt.Sprintf("config.views[%d].", position), 1)
-		}
-	}
-	return args
+	return append(args, more...)
 }
 
 // Prepare makes the scenario's namespace and Secrets.

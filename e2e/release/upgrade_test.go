@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/release/dist"
 )
 
-// TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names
-// change. No lookup may fail, and both versions must understand the stored state. One release keeps the earlier permissions.
+// TestUpgrade installs the last release, or the later commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while
+// names change. No lookup may fail, and both versions must understand the stored state. One release keeps the earlier permissions.
 // A joined cluster keeps its subdomain, its credential and its names.
 func TestUpgrade(t *testing.T) {
 	from := os.Getenv("FROM")
@@ -32,37 +31,23 @@ func TestUpgrade(t *testing.T) {
 	}
 	h := newSuite(t, from)
 	current := h.Package
-	h.Package = h.earlier[0]                                                     // helm installs the chart in this field
-	h.namespaces = slices.DeleteFunc(h.namespaces, func(namespace string) bool { // the older release may have fewer examples
-		_, err := os.Stat(filepath.Join(h.Package.Dir, "examples", h.scenarios[namespace].Example+".yaml"))
-		return err != nil
-	})
-
-	if h.canJoin() {
-		h.scenarios[release.Center] = h.WithJoining(h.scenarios[release.Center])
-		defer h.describeFailure(release.Center, joinedNamespace)
-	}
+	h.Package = h.earlier[0] // helm installs the chart in this field
+	h.scenarios[release.Center] = h.WithJoining(h.scenarios[release.Center])
+	defer h.describeFailure(release.Center, joinedNamespace)
 
 	h.installScenarios()
-	if h.canJoin() {
-		h.startJoining()
-	}
+	h.startJoining()
 	h.publishesNames()
 	h.installWithOwnRoles()
 	h.publishWithOwnRoles("host-first.example.org")
-	if h.hasScenario(release.NothingYet) {
-		h.createRecords()
-		h.applyZonesToDelete("10.4.0.1")
-		h.addForeignRecordToArchive()
-		h.deleteZones()
-	}
+	h.createRecords()
+	h.applyZonesToDelete("10.4.0.1")
+	h.addForeignRecordToArchive()
+	h.deleteZones()
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
 	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
 	h.blockDeletionsIn("confirmed", "blocked")
-	var joined membership
-	if h.canJoin() {
-		joined = h.awaitMembership()
-	}
+	joined := h.awaitMembership()
 	answersBefore := h.queryAll()
 	t.Logf("%d names and types are answered", len(answersBefore))
 
@@ -75,10 +60,8 @@ func TestUpgrade(t *testing.T) {
 		membership:     joined,
 		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
-	if h.hasScenario(release.NothingYet) {
-		h.expectZonesReturn("10.4.0.2")
-		h.deleteZones()
-	}
+	h.expectZonesReturn("10.4.0.2")
+	h.deleteZones()
 	lastProgram, err := dist.LastWebhook(h.Context(), stack.Root(), t.TempDir())
 	h.must(err)
 	h.confirmDeletions(lastProgram, "confirmed")
@@ -93,9 +76,7 @@ func TestUpgrade(t *testing.T) {
 			return []string{"rollback", release.Release, "--namespace", namespace}
 		},
 	})
-	if h.hasScenario(release.NothingYet) {
-		h.expectZonesReturn("10.4.0.3")
-	}
+	h.expectZonesReturn("10.4.0.3")
 	h.confirmDeletions(stack.WebhookProgram(t), "blocked")
 }
 
@@ -148,10 +129,7 @@ type versionChange struct {
 func (h *suite) changeVersion(answersBefore map[string]string, change versionChange) {
 	h.Helper()
 	began := time.Now()
-	central := []string{shop, bank}
-	if h.canJoin() {
-		central = append(central, joinedBank)
-	}
+	central := []string{shop, bank, joinedBank}
 	lookups := map[string]*cluster.Lookups{}
 	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.centralAddr(): central} {
 		lookups[server] = h.startLookups(server, names...)
@@ -176,9 +154,7 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	h.awaitNoAddress(h.Public.Addr, change.removedIngress+".example.org")
 	h.publishWithOwnRoles("host-" + change.addedIngress + ".example.org")
 	h.awaitNoAddress(h.Public.Addr, "host-"+change.removedIngress+".example.org")
-	if h.canJoin() {
-		h.expectStillJoined(change)
-	}
+	h.expectStillJoined(change)
 	for server, client := range lookups {
 		h.expectNoFailures(change.name+": "+server, h.stopLookups(client))
 	}
@@ -242,17 +218,13 @@ func (h *suite) queryAll() map[string]string {
 		out[server+" "+name+" "+typ] = strings.Join(values, " ")
 	}
 
-	servers := map[string]string{"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.centralAddr()}
-
-	// nameServerAddrs returns one address, or none if the older release has no name servers.
-	for _, addr := range h.nameServerAddrs("internal-dns") {
-		servers["internal in the cluster"] = addr
+	servers := map[string]string{
+		"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.centralAddr(),
+		"internal in the cluster": h.serviceAddr(release.NothingYet, "internal-dns"),
+		"public in the cluster":   h.serviceAddr(release.NothingYet, "public-dns"),
 	}
-	for _, addr := range h.nameServerAddrs("public-dns") {
-		servers["public in the cluster"] = addr
-		for typ := range valuesByType {
-			query("public in the cluster", addr, "all-"+strings.ToLower(typ)+".example.org", typ)
-		}
+	for typ := range valuesByType {
+		query("public in the cluster", servers["public in the cluster"], "all-"+strings.ToLower(typ)+".example.org", typ)
 	}
 	for server, addr := range servers {
 		query(server, addr, shop, "A")

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -31,12 +30,6 @@ const (
 type membership struct {
 	Cluster, User, State string // from the center's entry for the subdomain
 	Credential           string // a digest of the certificate and its key
-}
-
-// canJoin reports whether the earlier release has corednsconfig.join.
-func (h *suite) canJoin() bool {
-	_, err := os.Stat(filepath.Join(h.earlier[0].Dir, "templates", "join.yaml"))
-	return err == nil
 }
 
 // startJoining adds the cluster's kubeconfig to the center, and does not wait.

@@ -25,36 +25,31 @@ func versionFields() map[string]string {
 	}
 }
 
-// CheckVersionFiles returns an error if a checkout lacks a file that contains the version. A renamed file would keep an old version.
-func CheckVersionFiles(root string) error {
-	for pattern := range versionFields() {
-		files, err := filepath.Glob(filepath.Join(root, pattern))
+// writeVersion writes the version into the files that contain it. It changes nothing if one of them is missing, because a renamed file
+// would keep an old version.
+func writeVersion(dir, version string) error {
+	fields := map[string]string{} // by file
+	for pattern, field := range versionFields() {
+		files, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil {
 			return err
 		}
 		if len(files) == 0 {
 			return fmt.Errorf("%s: there is no such file", pattern)
 		}
+		for _, file := range files {
+			fields[file] = field
+		}
 	}
-	return nil
-}
 
-// writeVersion writes the version into the files that exist. An earlier release may not have all of them.
-func writeVersion(dir, version string) error {
-	for pattern, field := range versionFields() {
-		files, err := filepath.Glob(filepath.Join(dir, pattern))
+	for file, field := range fields {
+		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				return err
-			}
-			text = regexp.MustCompile(field).ReplaceAll(text, []byte("${1}"+version))
-			if err := os.WriteFile(file, text, 0o644); err != nil {
-				return err
-			}
+		text = regexp.MustCompile(field).ReplaceAll(text, []byte("${1}"+version))
+		if err := os.WriteFile(file, text, 0o644); err != nil {
+			return err
 		}
 	}
 	return nil

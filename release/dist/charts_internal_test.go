@@ -10,25 +10,22 @@ import (
 )
 
 func TestCheckoutHasAllFilesWithTheVersion(t *testing.T) {
-	if err := CheckVersionFiles(checkout.Root()); err != nil {
+	if err := copySource(checkout.Root(), t.TempDir(), "1.2.3"); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestEarlierReleaseMayLackPages(t *testing.T) {
+func TestNoVersionIsWrittenIfAFileIsMissing(t *testing.T) {
 	const chart = "charts/webhook/Chart.yaml"
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, fstest.MapFS{chart: {Data: []byte("version: 0.1.0\n")}}); err != nil {
 		t.Fatal(err)
 	}
-	if CheckVersionFiles(dir) == nil {
+	if writeVersion(dir, "1.2.3") == nil {
 		t.Error("the missing pages are not reported")
 	}
-	if err := writeVersion(dir, "1.2.3"); err != nil {
-		t.Fatal(err)
-	}
 	text, err := os.ReadFile(filepath.Join(dir, chart))
-	if err != nil || string(text) != "version: 1.2.3\n" {
-		t.Errorf("got the chart %q and the error %v, want version 1.2.3", text, err)
+	if err != nil || string(text) != "version: 0.1.0\n" {
+		t.Errorf("got the chart %q and the error %v, want it unchanged", text, err)
 	}
 }

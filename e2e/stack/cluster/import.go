@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -88,7 +87,7 @@ type imageReference struct{ Repository, Tag string }
 // imageValues are the third-party images in the values of all charts.
 type imageValues struct {
 	ExternalDNS, Coredns, Etcd, Kubectl struct{ Image imageReference }
-	// Image is BIND's, from the chart nameserver. In a checkout without that chart it is the webhook's own image, which has no tag.
+	// Image is BIND's, from the chart nameserver.
 	Image imageReference
 }
 
@@ -97,9 +96,6 @@ func readImageValues(root string) (*imageValues, error) {
 	var values imageValues
 	for _, chart := range []string{"webhook", "central-dns", "nameserver"} {
 		text, err := os.ReadFile(filepath.Join(root, "charts", chart, "values.yaml"))
-		if chart == "nameserver" && errors.Is(err, fs.ErrNotExist) { // the first release had none
-			continue
-		}
 		if err != nil {
 			return nil, err
 		}
@@ -122,33 +118,22 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	var images []Image
-	if usesBIND := values.Image.Tag != ""; usesBIND {
-		newest := versions[len(versions)-1]
-		bind, err := BIND(ctx, values.Image.Repository+":"+values.Image.Tag, newest)
-		if err != nil {
-			return nil, err
-		}
-		images = append(images, bind)
+	newest := versions[len(versions)-1]
+	bind, err := BIND(ctx, values.Image.Repository+":"+values.Image.Tag, newest)
+	if err != nil {
+		return nil, err
 	}
 
-	// The charts of earlier releases get the older build of external-dns.
-	externalDNS := "external-dns-v0.24"
-	if values.ExternalDNS.Image.Tag < "v0.23" {
-		externalDNS = "external-dns-v0.20"
-	}
+	images := []Image{bind}
 	for _, program := range []struct {
 		ref        imageReference
 		tool, path string
 	}{
-		{values.ExternalDNS.Image, externalDNS, "/external-dns"},
+		{values.ExternalDNS.Image, "external-dns-v0.24", "/external-dns"},
 		{values.Coredns.Image, "coredns", "/coredns"},
 		{values.Etcd.Image, "etcd-v3.6", "/usr/local/bin/etcd"},
 		{values.Kubectl.Image, "kubectl", "/usr/local/bin/kubectl"},
 	} {
-		if program.ref.Repository == "" { // the charts of an earlier release do not use it
-			continue
-		}
 		image, err := ToolImage(program.ref.Repository+":"+program.ref.Tag, program.tool, program.path)
 		if err != nil {
 			return nil, err

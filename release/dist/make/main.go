@@ -54,9 +54,6 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 			return err
 		}
 	}
-	if err := dist.CheckVersionFiles(root); err != nil {
-		return err
-	}
 
 	before := source.Release
 	if source, err = dist.Versioned(source, version); err != nil {
