@@ -17,6 +17,7 @@ type sharedTemplate struct {
 func sharedTemplates() []sharedTemplate {
 	return []sharedTemplate{
 		{"_pod.tpl", "webhook", []string{"central-dns", "corednsconfig", "ipcontroller", "nameserver", "zonecontroller"}},
+		{"_monitoring.tpl", "webhook", []string{"central-dns", "corednsconfig", "ipcontroller", "zonecontroller"}},
 		{"_dnsservice.tpl", "webhook", []string{"central-dns", "nameserver"}},
 		{"_hooks.tpl", "webhook", []string{"central-dns", "corednsconfig", "nameserver", "spokedns", "zonecontroller"}},
 		{"_removal.tpl", "zonecontroller", []string{"corednsconfig", "spokedns"}},

@@ -138,19 +138,7 @@ spec:
     - {name: metrics, port: 9153, targetPort: metrics, protocol: TCP}
 {{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "central.hasSingleNode" .))) }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "central.labels" $who | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "central.selector" $who | nindent 6 }}
+{{ include "central.disruptionBudget" (list . $name (include "central.labels" $who) (include "central.selector" $who)) }}
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---

@@ -215,19 +215,7 @@ spec:
     - {name: client, port: 2379, targetPort: client, protocol: TCP}
 {{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "central.hasSingleNode" .))) }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}-etcd
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "central.labels" $who | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "central.selector" $who | nindent 6 }}
+{{ include "central.disruptionBudget" (list . (print $name "-etcd") (include "central.labels" $who) (include "central.selector" $who)) }}
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---

@@ -1,18 +1,1 @@
-{{- if .Values.dashboard.enabled }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ include "corednsconfig.fullname" . }}-dashboard
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "corednsconfig.labels" . | nindent 4 }}
-    {{- with .Values.dashboard.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-  {{- with .Values.dashboard.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-data:
-  {{- (.Files.Glob "dashboards/*.json").AsConfig | nindent 2 }}
-{{- end }}
+{{- include "corednsconfig.dashboard" (list . (include "corednsconfig.labels" .)) }}

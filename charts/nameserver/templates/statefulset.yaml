@@ -128,17 +128,5 @@ spec:
 {{- end }}
 {{- if and .Values.podDisruptionBudget.enabled (or .Values.podDisruptionBudget.onSingleNode (not (include "nameserver.hasSingleNode" .))) }}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "nameserver.labels" (list . "") | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "nameserver.selector" (list . "") | nindent 6 }}
+{{ include "nameserver.disruptionBudget" (list . $name (include "nameserver.labels" (list . "")) (include "nameserver.selector" (list . ""))) }}
 {{- end }}

@@ -55,6 +55,23 @@ the name of that volume. */ -}}
 {{- toYaml (set $annotations $key (list (get $annotations $key) (last .) | compact | join ",")) -}}
 {{- end }}
 
+{{- /* A PodDisruptionBudget. The arguments are the chart's context, the name, the labels, and the labels that select the pods. */ -}}
+{{- define "webhook.disruptionBudget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ index . 1 }}
+  namespace: {{ (first .).Release.Namespace | toYaml }}
+  labels:
+    {{- index . 2 | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- last . | nindent 6 }}
+{{- end }}
+
 {{- /* "true" if the cluster is known to have one node for pods, which a PodDisruptionBudget would keep from being drained. EKS and GKE add a node
 instead. Helm fails if it may not list nodes, so a chart that is installed alone, as by a tenant or by corednsconfig, does not try. */ -}}
 {{- define "webhook.hasSingleNode" -}}

@@ -5,17 +5,6 @@
 {{- $isWanted = or (not .Values.rbac.create) .Values.externalDNS.namespace (not (include "webhook.hasSingleNode" .)) }}
 {{- end }}
 {{- if and $isWanted (not .Values.companionOnly) }}
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ include "webhook.fullname" . }}
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "webhook.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "webhook.selector" . | nindent 6 }}
+{{- $name := include "webhook.fullname" . }}
+{{ include "webhook.disruptionBudget" (list . $name (include "webhook.labels" .) (include "webhook.selector" .)) }}
 {{- end }}
