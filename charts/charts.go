@@ -13,3 +13,8 @@ var Webhook embed.FS
 //
 //go:embed corednsconfig/files/admission.yaml
 var AdmissionPolicy string
+
+// CentralCorefile is the template of the central DNS's Corefile. It defines "central.corefile".
+//
+//go:embed central-dns/templates/_corefile.tpl
+var CentralCorefile string

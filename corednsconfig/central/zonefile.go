@@ -20,17 +20,6 @@ type ZoneFile struct {
 	Contents string `yaml:"contents"`
 }
 
-// zoneFileBlock writes the server block for a zone from a file.
-func (f *corefileWriter) zoneFileBlock(s Server, z ZoneFile) {
-	f.line("")
-	f.open("%s", s.origins([]string{z.Zone}))
-	f.common(s)
-	f.markLookups()
-	f.line("loadbalance")
-	f.line("file %s", z.File)
-	f.close()
-}
-
 func (s Server) validateZoneFiles() (errs fieldErrors) {
 	for i, z := range s.ZoneFiles {
 		field := fmt.Sprintf("zoneFiles[%d].", i)

@@ -15,7 +15,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/central"
 )
 
-// The chart must render the same Corefile as corednsconfig does from central.yaml, which the Job reads.
+// The chart must render the same Corefile as corednsconfig does from central.yaml, which the Job reads. They share the template, but
+// each lists the zones itself.
 func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 	for _, values := range cases(t, "central-dns") {
 		t.Run(filepath.Base(values), func(t *testing.T) {
@@ -28,7 +29,6 @@ func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%v\n%s", err, cm.Data["central.yaml"])
 				}
-				config.Server.ResolvConf = "/etc/resolv.conf" // the file omits it, because older images of corednsconfig would reject the field
 				want, err := central.Corefile(config.Landscape, config.Server)
 				if err != nil {
 					t.Fatal(err)

@@ -17,6 +17,8 @@ server:
   maxTTL: {{ int .Values.server.maxTTLSeconds }}s
   staleFor: {{ int .Values.server.staleForSeconds }}s
   wildcards: {{ .Values.server.wildcards }}
+  wildcardPort: 5301
+  resolvConf: /etc/resolv.conf
   {{- with .Values.server.upstreams }}
   upstreams: {{ toJson . }}
   {{- end }}

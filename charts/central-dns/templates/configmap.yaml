@@ -1,6 +1,10 @@
 {{- if not .Values.landscape.zones }}
 {{- fail "landscape.zones: must have at least one base domain, such as openmcp.cluster" }}
 {{- end }}
+{{- $zones := include "central.zones" . | fromJson }}
+{{- $input := merge (include "central.description" . | fromYaml) (dict
+  "maxTTLSeconds" (int .Values.server.maxTTLSeconds) "staleForSeconds" (int .Values.server.staleForSeconds)
+  "allZones" $zones.all "hostZones" $zones.forward "commonParents" (include "central.commonParents" . | fromJsonArray)) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -11,7 +15,7 @@ metadata:
 data:
   # CoreDNS follows it.
   Corefile: |
-    {{- include "central.corefile" . | trim | nindent 4 }}
+    {{- include "central.corefile" $input | trim | nindent 4 }}
   {{- range .Values.server.zoneFiles }}
   zone.{{ .zone }}: {{ .contents | toJson }}
   {{- end }}
