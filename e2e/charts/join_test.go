@@ -136,12 +136,11 @@ func TestACenterThatNoClusterCouldJoinIsRefused(t *testing.T) {
 
 func TestWithoutJoinCorednsconfigOnlyKeepsAnAccessThatItHasAnyway(t *testing.T) {
 	for values, want := range map[string]string{
-		"{secretsNamespace: clusters}":                             "Join",
-		"{join: false}":                                            "Leave",
-		"{join: false, secretsNamespace: clusters}":                "",
-		"{join: false, image: {tag: 0.5.0}}":                       "",
-		"{join: false, image: {tag: " + version(t) + "-0a1b2c3d}}": "Leave",
-		"{join: false, rbac: {create: false}}":                     "",
+		"{secretsNamespace: clusters}":              "Join",
+		"{join: false}":                             "Leave",
+		"{join: false, secretsNamespace: clusters}": "",
+		"{join: false, image: {tag: mine}}":         "Leave",
+		"{join: false, rbac: {create: false}}":      "",
 	} {
 		r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center")+","+valuesFile(t, "corednsconfig: "+values))
 		pod, got := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec, ""
