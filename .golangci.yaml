@@ -131,8 +131,8 @@ linters:
             - github.com/spokedns/spokedns/internal/textfile
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
         helm:
-          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/e2e/release/dist/*.go", "!$test"]
-          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and e2e/release/dist may use Helm"}]
+          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/release/dist/*.go", "!$test"]
+          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and release/dist may use Helm"}]
         rollout:
           files: ["**/corednsconfig/rollout/*.go", "!$test"]
           list-mode: lax
