@@ -1,5 +1,5 @@
-// Package apicall provides a client for the API of a DNS service, which counts, rate-limits and retries requests. Services with an SDK use
-// only parts of it.
+// Package apicall provides a client for the API of a DNS service, which counts, rate-limits and retries requests. The SDKs of the services
+// leave their retries to it.
 package apicall
 
 import (

@@ -3,6 +3,7 @@ package apicall
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -51,17 +52,8 @@ func (p *pages) add(bytes int) (isAllowed bool) {
 	return read <= leastListingBytes || read <= p.most()
 }
 
-// Bounded limits the size of responses.
-type Bounded struct{ http.RoundTripper }
-
-// RoundTrip implements http.RoundTripper.
-func (b Bounded) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := b.RoundTripper.RoundTrip(req)
-	if err == nil {
-		Bound(resp)
-	}
-	return resp, err
-}
+// errTooLong is part of the errors about a size limit.
+var errTooLong = errors.New("the URL must be that of the service itself, not of a proxy")
 
 // Bound limits the size of a response. Reading more returns an error.
 func Bound(resp *http.Response) {
@@ -86,12 +78,11 @@ func (b *bounded) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.read += int64(n)
 	if b.read > maxResponse {
-		return n, fmt.Errorf("the response of %s is longer than %d MiB: the URL must be that of the service itself, not of a proxy",
-			b.host, maxResponse/mebibyte)
+		return n, fmt.Errorf("the response of %s is longer than %d MiB: %w", b.host, maxResponse/mebibyte, errTooLong)
 	}
 	if b.pages != nil && !b.pages.add(n) {
-		return n, fmt.Errorf("the pages of %s are longer than %d MiB together: the URL must be that of the service itself, not of a proxy; "+
-			"if the zone is that large, give this program more memory", b.host, b.pages.most()/mebibyte)
+		return n, fmt.Errorf("the pages of %s are longer than %d MiB together: %w; if the zone is that large, give this program more memory",
+			b.host, b.pages.most()/mebibyte, errTooLong)
 	}
 	return n, err
 }

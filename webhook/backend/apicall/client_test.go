@@ -67,14 +67,15 @@ func TestRepeatedRequests(t *testing.T) {
 		{"refusals are final", []int{400}, 1, []apicall.Result{apicall.Rejected}},
 		{"denials are final", []int{403}, 1, []apicall.Result{apicall.Denied}},
 		{"not implemented is final", []int{501}, 1, []apicall.Result{apicall.Failed}},
+		{"request timeout, then success", []int{408, 200}, 2, []apicall.Result{apicall.Rejected, apicall.OK}},
 		{"it gives up", []int{503}, 5, slices.Repeat([]apicall.Result{apicall.Failed}, 5)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &service{statuses: c.statuses}
 				var results []apicall.Result
-				status, err := send(t.Context(), t, apicall.Options{Base: s,
-					Observe: func(_ string, r apicall.Result, _ time.Duration) { results = append(results, r) }})
+				status, err := send(t.Context(), t, apicall.Options{Base: s, Retrier: apicall.Retrier{
+					Observe: func(_ string, r apicall.Result, _ time.Duration) { results = append(results, r) }}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -131,6 +132,33 @@ func TestNoWaitBeyondTheDeadline(t *testing.T) {
 	}
 }
 
+func TestHeadersThatRequestAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		date := func(in time.Duration) string { return time.Now().Add(in).UTC().Format(http.TimeFormat) }
+		for _, c := range []struct {
+			header, value string
+			want          time.Duration
+		}{
+			{"Retry-After", "17", 17 * time.Second},
+			{"retry-after-ms", "250", 250 * time.Millisecond},
+			{"x-ms-retry-after-ms", "250", 250 * time.Millisecond},
+			{"Retry-After", "soon", 0},
+			{"Retry-After", "-5", 0},
+			{"Retry-After", "99999999999", time.Hour},
+			{"Retry-After", date(time.Minute), time.Minute},
+			{"Retry-After", date(-time.Minute), 0},
+			{"Retry-After", date(24 * time.Hour), time.Hour},
+			{"Other", "1", 0},
+		} {
+			resp := http.Response{Header: http.Header{}}
+			resp.Header.Set(c.header, c.value)
+			if got := apicall.RetryAfter(&resp); got != c.want {
+				t.Errorf("%s: %s is %s, want %s", c.header, c.value, got, c.want)
+			}
+		}
+	})
+}
+
 func TestErrorContainsTheCauseOfTheContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
@@ -144,7 +172,7 @@ func TestErrorContainsTheCauseOfTheContext(t *testing.T) {
 func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{statuses: []int{200}}
-		o := apicall.Options{Base: s, Limiter: rate.NewLimiter(5, 1)}
+		o := apicall.Options{Base: s, Retrier: apicall.Retrier{Limiter: rate.NewLimiter(5, 1)}}
 		for range 11 {
 			if _, err := send(t.Context(), t, o); err != nil {
 				t.Fatal(err)
@@ -159,7 +187,7 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 func TestRateLimitBeyondTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{statuses: []int{200}}
-		o := apicall.Options{Base: s, Limiter: rate.NewLimiter(0.01, 1)} // one request in 100 s
+		o := apicall.Options{Base: s, Retrier: apicall.Retrier{Limiter: rate.NewLimiter(0.01, 1)}} // one request in 100 s
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		if _, err := send(ctx, t, o); err != nil {
@@ -197,6 +225,14 @@ func TestBodyIsReadAgain(t *testing.T) {
 	}
 	if all, err := io.ReadAll(resp.Body); err != nil || string(all) != "a long answer" {
 		t.Errorf("got %q, %v; want everything", all, err)
+	}
+}
+
+func TestEnded(t *testing.T) {
+	for err, want := range map[error]bool{context.Canceled: true, context.DeadlineExceeded: true, io.EOF: false} {
+		if got := apicall.Ended(err); got != want {
+			t.Errorf("%v: got %v", err, got)
+		}
 	}
 }
 

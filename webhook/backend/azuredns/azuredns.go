@@ -60,9 +60,7 @@ func open(c Config, through http.RoundTripper, observe apicall.Observer, log *sl
 	if through == nil {
 		through = transport
 	}
-	// A redirect would send the token to another server.
-	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	client, err := c.connect(&http.Client{Transport: apicall.Bounded{RoundTripper: through}, CheckRedirect: noRedirect}, observe)
+	client, err := c.connect(through, observe)
 	if err != nil {
 		return nil, err
 	}

@@ -89,36 +89,6 @@ func TestErrorsHaveAKindAndAShortMessage(t *testing.T) {
 	}
 }
 
-// retryAfterHeader returns the wait that a header specifies.
-func retryAfterHeader(header, value string) time.Duration {
-	resp := response(429, "", header, value)
-	defer resp.Body.Close()
-	return retryAfter(resp)
-}
-
-func TestRetryAfter(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		header, value string
-		want          time.Duration
-	}{
-		{"Retry-After", "17", 17 * time.Second},
-		{"retry-after-ms", "250", 250 * time.Millisecond},
-		{"x-ms-retry-after-ms", "250", 250 * time.Millisecond},
-		{"Retry-After", "soon", 0},
-		{"Retry-After", "-5", 0},
-		{"Other", "1", 0},
-	} {
-		if got := retryAfterHeader(c.header, c.value); got != c.want {
-			t.Errorf("%s: %s is %s, want %s", c.header, c.value, got, c.want)
-		}
-	}
-	at := time.Now().Add(time.Hour).UTC().Format(http.TimeFormat)
-	if got := retryAfterHeader("Retry-After", at); got < 59*time.Minute || got > time.Hour {
-		t.Errorf("Retry-After: %s is %s", at, got)
-	}
-}
-
 func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPace(Config{ReadsPerSecond: 25, WritesPerSecond: 10, Burst: 200})

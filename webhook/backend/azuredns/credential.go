@@ -81,9 +81,6 @@ type fileError struct{ error }
 // Unwrap returns the cause.
 func (e *fileError) Unwrap() error { return e.error }
 
-// NonRetriable prevents the SDK from trying again.
-func (e *fileError) NonRetriable() {}
-
 // credential returns the SDK's credential for the current content of the files.
 func (a Auth) credential(options azcore.ClientOptions, customAuthority bool) (azcore.TokenCredential, error) {
 	method := a.method()

@@ -107,7 +107,7 @@ func explainedAnswer(e *azcore.ResponseError) error {
 	}
 	if e.StatusCode == http.StatusTooManyRequests {
 		reply = "throttled: " + reply
-		if wait := retryAfter(e.RawResponse); wait > 0 {
+		if wait := apicall.RetryAfter(e.RawResponse); wait > 0 {
 			reply += fmt.Sprintf(" (retry after %s)", wait)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
@@ -27,9 +28,6 @@ type pace struct {
 	buckets      map[string]*rate.Limiter // by subscription and class
 	blockedUntil map[string]time.Time     // when the next request is allowed, by the key that throttleKey returns
 }
-
-// maxRetryAfter is the maximum Retry-After that is obeyed. A wrong response, for example of a proxy, should not require a restart.
-const maxRetryAfter = time.Hour
 
 func newPace(c Config) *pace {
 	return &pace{
@@ -58,7 +56,7 @@ func throttleKey(zone, class string) string {
 	return zone + " changes"
 }
 
-// Do implements policy.Policy. It delays only the first attempt of a call, because retries are rare, and the SDK delays them itself.
+// Do implements policy.Policy. It delays only the first attempt of a call, because retries are rare, and have their own delays.
 func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 	class := classOf(req.Raw().Method)
 	subscription, zone := subscriptionAndZone(req.Raw().URL.Path)
@@ -116,18 +114,21 @@ func waitInTime(ctx context.Context, wait time.Duration) error {
 }
 
 // limitUpdater adjusts the rate limits to the headers of every response.
-type limitUpdater struct{ *pace }
+type limitUpdater struct {
+	*pace
+	next http.RoundTripper
+}
 
-// Do implements policy.Policy.
-func (p limitUpdater) Do(req *policy.Request) (*http.Response, error) {
-	resp, err := req.Next()
+// RoundTrip implements http.RoundTripper.
+func (p limitUpdater) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := p.next.RoundTrip(req)
 	if err == nil {
-		class := classOf(req.Raw().Method)
-		subscription, zone := subscriptionAndZone(req.Raw().URL.Path)
+		class := classOf(req.Method)
+		subscription, zone := subscriptionAndZone(req.URL.Path)
 		bucket := p.bucket(subscription+" "+class, class)
 		p.learn(resp, bucket, throttleKey(zone, class), class)
 		if resp.StatusCode == http.StatusTooManyRequests {
-			hosted.NoteThrottled(req.Raw().Context())
+			hosted.NoteThrottled(req.Context())
 		}
 	}
 	return resp, err
@@ -136,7 +137,7 @@ func (p limitUpdater) Do(req *policy.Request) (*http.Response, error) {
 // learn blocks the requests with this key if the response is a 429. Otherwise it lowers the bucket to the tokens that Azure reports.
 func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, key, class string) {
 	if resp.StatusCode == http.StatusTooManyRequests {
-		p.block(key, min(retryAfter(resp), maxRetryAfter))
+		p.block(key, apicall.RetryAfter(resp))
 		return
 	}
 	left, isReported := tokensLeft(resp, class)
@@ -197,19 +198,4 @@ func subscriptionAndZone(path string) (subscription, zone string) {
 		depth = 8
 	}
 	return parts[1], strings.Join(parts[:min(depth, len(parts))], "/")
-}
-
-// retryAfter returns the wait that a response specifies in one of the headers of Azure's services, or 0.
-func retryAfter(resp *http.Response) time.Duration {
-	for header, unit := range map[string]time.Duration{
-		"Retry-After-Ms": time.Millisecond, "X-Ms-Retry-After-Ms": time.Millisecond, "Retry-After": time.Second,
-	} {
-		if n, err := strconv.Atoi(resp.Header.Get(header)); err == nil && n > 0 {
-			return time.Duration(n) * unit
-		}
-	}
-	if at, err := http.ParseTime(resp.Header.Get("Retry-After")); err == nil {
-		return max(0, time.Until(at))
-	}
-	return 0
 }

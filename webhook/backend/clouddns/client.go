@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -47,7 +46,7 @@ func newClient(c Config, through http.RoundTripper, observe apicall.Observer, lo
 		through = transport
 	}
 	retrying := apicall.Client(apicall.Options{
-		Base: &bounded{through, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
+		Retrier: apicall.Retrier{Observe: observe, Log: log}, Base: through, Timeout: c.Timeout, Operation: operation, Result: result,
 	})
 
 	// An endpoint in the options keeps Google's client from choosing the endpoint for client certificates, which this transport does not have.
@@ -162,37 +161,4 @@ func (a *authorized) try(req *http.Request) (*accessToken, *http.Response, error
 		resp.StatusCode = http.StatusOK // Google's client would not report that the content is missing
 	}
 	return access, resp, err
-}
-
-// bounded cancels a request whose response is not complete within a timeout.
-type bounded struct {
-	next    http.RoundTripper
-	timeout time.Duration
-}
-
-// RoundTrip implements http.RoundTripper.
-func (b *bounded) RoundTrip(req *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithTimeoutCause(req.Context(), b.timeout, fmt.Errorf("no answer within %s", b.timeout))
-	resp, err := b.next.RoundTrip(req.WithContext(ctx))
-	if err != nil {
-		if req.Context().Err() == nil && ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		cancel()
-		return nil, err
-	}
-	resp.Body = &cancelingBody{resp.Body, cancel}
-	return resp, nil
-}
-
-// cancelingBody is a body that cancels its request's context when it is closed.
-type cancelingBody struct {
-	io.ReadCloser
-	cancel context.CancelFunc
-}
-
-// Close implements io.Closer.
-func (b *cancelingBody) Close() error {
-	defer b.cancel()
-	return b.ReadCloser.Close()
 }

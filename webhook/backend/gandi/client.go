@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/time/rate"
 
@@ -34,7 +32,6 @@ type client struct {
 	limiter   *rate.Limiter
 	endpoint  string
 	sharingID string
-	timeout   time.Duration
 	authorize func() (string, error)
 }
 
@@ -48,9 +45,6 @@ type record struct {
 
 func newClient(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*client, error) {
 	base := http.DefaultTransport.(*http.Transport).Clone()
-	base.DialContext = (&net.Dialer{Timeout: c.Timeout}).DialContext
-	base.TLSHandshakeTimeout = c.Timeout
-	base.ResponseHeaderTimeout = c.Timeout
 	base.MaxIdleConnsPerHost = parallel
 	transport, err := c.TLS.Transport(base)
 	if err != nil {
@@ -66,12 +60,11 @@ func newClient(c Config, through http.RoundTripper, observe apicall.Observer, lo
 	limiter := rate.NewLimiter(rate.Limit(perSecond), burst)
 	return &client{
 		http: apicall.Client(apicall.Options{
-			Base: through, Limiter: limiter, Operation: operation, Observe: observe, Log: log,
+			Retrier: apicall.Retrier{Limiter: limiter, Observe: observe, Log: log}, Base: through, Timeout: c.Timeout, Operation: operation,
 		}),
 		limiter:   limiter,
 		endpoint:  strings.TrimRight(c.Endpoint, "/"),
 		sharingID: c.SharingID,
-		timeout:   c.Timeout,
 		authorize: c.authorization,
 	}, nil
 }
@@ -183,8 +176,6 @@ type answer struct {
 
 // do sends a request with in as its body and reads the response into out. Both can be nil.
 func (c *client) do(ctx context.Context, method, path string, query url.Values, in, out any) (answer, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	req, err := c.newRequest(ctx, method, path, query, in)
 	if err != nil {
 		return answer{}, err
@@ -195,14 +186,11 @@ func (c *client) do(ctx context.Context, method, path string, query url.Values, 
 	}
 	defer func() { _ = resp.Body.Close() }()
 
-	// The transport's timeouts do not cover reading the body.
-	timer := time.AfterFunc(c.timeout, func() { cancel(fmt.Errorf("the answer was not complete within %s", c.timeout)) })
-	defer timer.Stop()
 	body, err := io.ReadAll(resp.Body)
 	reply := answer{resp.StatusCode, resp.Header, apicall.Repeated(resp)}
 	switch {
 	case err != nil:
-		return answer{}, fmt.Errorf("read the answer: %w", errors.Join(context.Cause(ctx), err))
+		return answer{}, fmt.Errorf("read the answer: %w", err)
 	case resp.StatusCode >= http.StatusMultipleChoices:
 		return answer{}, newAPIError(resp.StatusCode, body)
 	case out == nil && len(body) == 0:

@@ -140,7 +140,7 @@ func (w writer) sendBatch(ctx context.Context, edits []edit) error {
 		return err
 	}
 	input := &service.ChangeResourceRecordSetsInput{HostedZoneId: &w.ID.id, ChangeBatch: batch}
-	_, err = client.ChangeResourceRecordSets(ctx, input, retryAfterRefill(len(batch.Changes)), retryUntilDeadline(ctx))
+	_, err = client.ChangeResourceRecordSets(context.WithValue(ctx, changesKey{}, len(batch.Changes)), input)
 	if err != nil {
 		w.account.log.Debug("a change batch is not made", "zone", w.Name, "changes", len(batch.Changes), "reason", readable(err))
 	}

@@ -6,18 +6,14 @@ import (
 	"context"
 	"encoding/xml"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
-	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
-	service "github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/smithy-go"
 	smithyxml "github.com/aws/smithy-go/encoding/xml"
 	"github.com/aws/smithy-go/middleware"
@@ -70,8 +66,8 @@ func (b *Budgets) limiterFor(c Config) *rate.Limiter {
 // errBudget means that the next request is only allowed after the timeout.
 var errBudget = hosted.Reword(apicall.ErrNoTime, "throttled: the account's requests per second are used up until the timeout")
 
-// observed returns middleware that calls the observer for every attempt, after waiting for the rate limiter budget, which can be nil.
-func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.Stack) error {
+// attempts returns middleware that sends requests with a retrier.
+func attempts(retrier apicall.Retrier) func(*middleware.Stack) error {
 	type (
 		input    = middleware.DeserializeInput
 		output   = middleware.DeserializeOutput
@@ -80,16 +76,20 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 	)
 
 	attempt := middleware.DeserializeMiddlewareFunc("spokedns:Attempt",
-		func(ctx context.Context, in input, next handler) (output, metadata, error) {
-			if budget != nil && budget.Wait(ctx) != nil {
-				return output{}, metadata{}, cmp.Or(context.Cause(ctx), errBudget)
+		func(ctx context.Context, in input, next handler) (out output, meta metadata, err error) {
+			prevented := retrier.Do(ctx, awsmiddleware.GetOperationName(ctx), func() apicall.Outcome {
+				if req, ok := in.Request.(*smithyhttp.Request); ok {
+					_ = req.RewindStream() // it is in memory
+				}
+				out, meta, err = next.HandleDeserialize(ctx, in)
+				if isThrottled(err) {
+					hosted.NoteThrottled(ctx)
+				}
+				return outcomeOf(ctx, err)
+			})
+			if prevented != nil {
+				err = cmp.Or(err, context.Cause(ctx), errBudget) // an earlier attempt can have had an effect, and its error explains more
 			}
-			began := time.Now()
-			out, meta, err := next.HandleDeserialize(ctx, in)
-			if isThrottled(err) {
-				hosted.NoteThrottled(ctx)
-			}
-			observe.Saw(awsmiddleware.GetOperationName(ctx), resultOf(err), time.Since(began))
 			return out, meta, err
 		})
 
@@ -111,6 +111,25 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 	}
 }
 
+// changesPerSecond is how many changes of record sets AWS allows an account, after a burst.
+const changesPerSecond = 100
+
+// changesKey is the key of the number of changes in the context of a change batch.
+type changesKey struct{}
+
+// outcomeOf returns the outcome of an attempt with this error, which can be nil. A throttled batch waits until the account may make so
+// many changes again. The usual waits are too short for that.
+func outcomeOf(ctx context.Context, err error) apicall.Outcome {
+	outcome := apicall.Outcome{Result: resultOf(err)}
+	outcome.IsTransient = err != nil && retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool()
+	isBatch := awsmiddleware.GetOperationName(ctx) == "ChangeResourceRecordSets" // the requests for its credentials have its context
+	if api, ok := errors.AsType[smithy.APIError](err); ok && isBatch && api.ErrorCode() == "Throttling" {
+		changes, _ := ctx.Value(changesKey{}).(int)
+		outcome.RetryAfter = time.Duration(changes) * time.Second / changesPerSecond
+	}
+	return outcome
+}
+
 // errWebPage means that the response is another document, for example the login page of a proxy. The SDK would read it as XML without the
 // expected elements: a zone without records, or a successful change.
 var errWebPage = errors.New("the response is not a complete page of AWS's API, but for example a web page. Check for a proxy in between")
@@ -130,69 +149,4 @@ func checkRoot(resp *http.Response, operation string) error {
 		return errWebPage
 	}
 	return err
-}
-
-const longestWait = 5 * time.Second
-
-// newRetryer returns a retryer for throttled and failed requests, with increasing waits and jitter.
-func newRetryer(attempts int) aws.RetryerV2 {
-	return retry.NewStandard(func(o *retry.StandardOptions) {
-		o.MaxAttempts = attempts
-		o.MaxBackoff = longestWait
-		o.RateLimiter = ratelimit.None // the SDK's limiter would stop all retries for minutes after a long outage
-	})
-}
-
-// changesPerSecond is how many changes of record sets AWS allows an account, after a burst.
-const changesPerSecond = 100
-
-// retryAfterRefill makes a throttled batch wait until the account may make so many changes again. The usual waits are too short for that.
-func retryAfterRefill(changes int) func(*service.Options) {
-	return func(o *service.Options) {
-		if inner, isV2 := o.Retryer.(aws.RetryerV2); isV2 {
-			o.Retryer = refillRetryer{inner, time.Duration(changes) * time.Second / changesPerSecond}
-		}
-	}
-}
-
-// refillRetryer is a retryer that waits at least for a time after the error Throttling.
-type refillRetryer struct {
-	aws.RetryerV2
-	refill time.Duration
-}
-
-// RetryDelay implements aws.Retryer.
-func (p refillRetryer) RetryDelay(attempt int, cause error) (time.Duration, error) {
-	wait, err := p.RetryerV2.RetryDelay(attempt, cause)
-	if api, ok := errors.AsType[smithy.APIError](cause); ok && api.ErrorCode() == "Throttling" {
-		wait = max(wait, p.refill)
-	}
-	return wait, err
-}
-
-// retryUntilDeadline makes a call return the last error if the next attempt would be after the deadline of ctx, because that explains more
-// than "deadline exceeded".
-func retryUntilDeadline(ctx context.Context) func(*service.Options) {
-	return func(o *service.Options) {
-		deadline, ok := ctx.Deadline()
-		inner, isV2 := o.Retryer.(aws.RetryerV2)
-		if ok && isV2 {
-			o.Retryer = deadlineRetryer{inner, deadline}
-		}
-	}
-}
-
-// deadlineRetryer is a retryer that stops at a deadline.
-type deadlineRetryer struct {
-	aws.RetryerV2
-	deadline time.Time
-}
-
-// RetryDelay implements aws.Retryer.
-func (p deadlineRetryer) RetryDelay(attempt int, cause error) (time.Duration, error) {
-	wait, err := p.RetryerV2.RetryDelay(attempt, cause)
-	if err == nil && time.Until(p.deadline) < wait {
-		return 0, fmt.Errorf("%w (attempt %d, no time left for another one)", cause, attempt)
-	}
-	return wait, err
 }

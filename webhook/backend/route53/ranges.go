@@ -61,7 +61,7 @@ func (w writer) pageFrom(ctx context.Context, name string) (*service.ListResourc
 		return nil, err
 	}
 	in := &service.ListResourceRecordSetsInput{HostedZoneId: &w.ID.id, MaxItems: aws.Int32(pageSize), StartRecordName: new(wireName(name))}
-	page, err := client.ListResourceRecordSets(ctx, in, retryUntilDeadline(ctx))
+	page, err := client.ListResourceRecordSets(ctx, in)
 	if err == nil && !isComplete(page) {
 		return nil, errIncompletePage
 	}

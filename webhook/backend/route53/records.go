@@ -75,7 +75,7 @@ func (a *account) eachRecordSet(ctx context.Context, z hostedZone, from string, 
 	}
 	for {
 		out, err := hosted.Page(ctx, isThrottled, func() (*service.ListResourceRecordSetsOutput, error) {
-			return client.ListResourceRecordSets(ctx, in, retryUntilDeadline(ctx))
+			return client.ListResourceRecordSets(ctx, in)
 		})
 		if err != nil {
 			return err

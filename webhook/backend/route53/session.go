@@ -8,8 +8,10 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -23,6 +25,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
+// firstWait is the least wait before the first retry.
+const firstWait = 500 * time.Millisecond
+
 // newClient returns a client, which fetches credentials when they are first needed. It reads AWS's shared configuration files, but does no
 // network I/O. transport can be nil.
 func newClient(c Config, budget *rate.Limiter, transport http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
@@ -32,12 +37,17 @@ func newClient(c Config, budget *rate.Limiter, transport http.RoundTripper, obse
 		return nil, err
 	}
 
+	retrier := apicall.Retrier{Attempts: c.Attempts, FirstWait: firstWait, Observe: observe}
+	limited := retrier
+	limited.Limiter = budget
+
 	newSTS := func(cfg aws.Config) *sts.Client {
 		return sts.NewFromConfig(cfg, func(o *sts.Options) {
 			if c.STSEndpoint != "" {
 				o.BaseEndpoint = &c.STSEndpoint
 			}
-			o.APIOptions = append(o.APIOptions, observed(observe, nil))
+			o.Retryer = signingRetryer()
+			o.APIOptions = append(o.APIOptions, attempts(retrier))
 		})
 	}
 	podSTS.Client = newSTS(base)
@@ -47,8 +57,15 @@ func newClient(c Config, budget *rate.Limiter, transport http.RoundTripper, obse
 		if c.Endpoint != "" {
 			o.BaseEndpoint = &c.Endpoint
 		}
-		o.APIOptions = append(o.APIOptions, observed(observe, budget))
+		o.Retryer = signingRetryer()
+		o.APIOptions = append(o.APIOptions, attempts(limited))
 	}), nil
+}
+
+// signingRetryer turns off the SDK's retries, except those about credentials, which only the SDK can make: it signs a request again if
+// the clock is wrong, and repeats one whose web identity STS cannot verify yet.
+func signingRetryer() aws.Retryer {
+	return retry.NewStandard(func(o *retry.StandardOptions) { o.Retryables = []retry.IsErrorRetryable{retry.RetryableError{}} })
 }
 
 // withRoles returns base with the credentials of the last configured role. Each role is assumed with the credentials before it: first the
@@ -79,7 +96,7 @@ func (c Config) loadAWSConfig(podSTS *lateSTS, transport http.RoundTripper) (aws
 			o.RoleSessionName = cmp.Or(o.RoleSessionName, c.SessionName)
 		}),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(c.Timeout)),
-		config.WithRetryer(func() aws.Retryer { return newRetryer(c.Attempts) }),
+		config.WithRetryMaxAttempts(c.Attempts), // also for the clients that the SDK creates to get credentials
 		config.WithDefaultRegion("us-east-1"),
 		config.WithRegion(c.Region),
 		config.WithSharedConfigProfile(c.Profile),

@@ -168,7 +168,7 @@ func (a *account) zonesByID(ctx context.Context, client *service.Client) ([]host
 	var all []hostedZone
 	for _, id := range a.config.ZoneIDs {
 		id = zoneID(id)
-		out, err := client.GetHostedZone(ctx, &service.GetHostedZoneInput{Id: &id}, retryUntilDeadline(ctx))
+		out, err := client.GetHostedZone(ctx, &service.GetHostedZoneInput{Id: &id})
 		if isGone(err) {
 			continue
 		}
@@ -194,7 +194,7 @@ func containsVPC(vpcs []types.VPC, region, id string) bool {
 func zonesOfAccount(ctx context.Context, client *service.Client) ([]hostedZone, error) {
 	var all []hostedZone
 	for pages := service.NewListHostedZonesPaginator(client, &service.ListHostedZonesInput{}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx, retryUntilDeadline(ctx))
+		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -211,7 +211,7 @@ func (a *account) zonesOfVPC(ctx context.Context, client *service.Client) ([]hos
 	var all []hostedZone
 	in := &service.ListHostedZonesByVPCInput{VPCId: &vpc, VPCRegion: types.VPCRegion(region)}
 	for {
-		page, err := client.ListHostedZonesByVPC(ctx, in, retryUntilDeadline(ctx))
+		page, err := client.ListHostedZonesByVPC(ctx, in)
 		if err != nil {
 			return nil, err
 		}
@@ -301,7 +301,7 @@ func (a *account) listTags(ctx context.Context, ids []string) (map[string]map[st
 	out := make(map[string]map[string]string, len(ids))
 	for part := range slices.Chunk(ids, tagsPage) {
 		request := &service.ListTagsForResourcesInput{ResourceType: types.TagResourceTypeHostedzone, ResourceIds: part}
-		answer, err := client.ListTagsForResources(ctx, request, retryUntilDeadline(ctx))
+		answer, err := client.ListTagsForResources(ctx, request)
 		if err != nil {
 			return nil, err
 		}
