@@ -69,14 +69,15 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 
 // claim retries writer.Claim until it succeeds, ctx ends, or another replica has claimed the ConfigMap. It returns the previous state.
 func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.State, error) {
-	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
+	backoff := sleep.Doubling(firstRetry, lastRetry)
+	for {
 		previous, err := writer.Claim(ctx)
 		if isFinal(ctx, err) || err == nil {
 			return previous, err
 		}
 		p.metrics.wrote(err)
 		p.log.Warn("claiming the ConfigMap", "error", err)
-		_ = sleep.For(ctx, retry) // if ctx ends, the next attempt is the last
+		_ = sleep.For(ctx, backoff.Step()) // if ctx ends, the next attempt is the last
 	}
 }
 
@@ -96,7 +97,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 	defer check.Stop()
 	var lastErr error
 	var notBefore time.Time // earliest time of the next retry, unless a new report arrives
-	retry := firstRetry
+	backoff := sleep.Doubling(firstRetry, lastRetry)
 	for {
 		var received []wanip.Report // if it stays empty, the current state is written again
 		select {
@@ -120,11 +121,10 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 			return lastErr
 		case lastErr == nil:
 			notBefore = time.Time{}
-			retry = firstRetry
+			backoff = sleep.Doubling(firstRetry, lastRetry)
 		default:
 			p.log.Warn("writing the WAN address", "error", lastErr)
-			notBefore = time.Now().Add(retry)
-			retry = min(2*retry, lastRetry)
+			notBefore = time.Now().Add(backoff.Step())
 		}
 	}
 }

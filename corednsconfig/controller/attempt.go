@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // A cluster has one configuration for all DNSForwardings. A revision that it refuses or rolls back is therefore taken back, so that it
@@ -109,12 +110,11 @@ func (fwd *forwarding) endAttempt(status *v1alpha1.ClusterStatus, r rollout.Repo
 		return
 	}
 	status.Revision = status.Unwritten.Previous
-	const maxDoublings = 4 // they reach longestRetry
-	delay := notReadyFactor * firstRetry << min(status.Unwritten.Failures, maxDoublings)
+	delay := sleep.Doubled(notReadyFactor*firstRetry, longestRetry, int(status.Unwritten.Failures))
 	if r.Condition(rollout.Validated).Reason == rollout.KeptElsewhere {
 		delay = correctionRetry
 	}
-	fwd.retryAt[status.Name] = now.Add(min(delay, longestRetry))
+	fwd.retryAt[status.Name] = now.Add(delay)
 	status.Unwritten.Failures++
 }
 

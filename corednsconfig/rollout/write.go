@@ -20,14 +20,10 @@ const maxAttempts = 5
 
 // retry repeats planning and writing after conflicts with other writers.
 func retry(ctx context.Context, write func(isRetry bool) error) (err error) {
-	const maxJitter = 1.0 // as a share of the backoff
-	backoff := 50 * time.Millisecond
+	backoff := wait.Backoff{Duration: 50 * time.Millisecond, Factor: 2, Jitter: 1, Steps: maxAttempts}
 	for try := range maxAttempts {
-		if try > 0 {
-			if sleep.For(ctx, wait.Jitter(backoff, maxJitter)) != nil {
-				return ctx.Err()
-			}
-			backoff *= 2
+		if try > 0 && sleep.For(ctx, backoff.Step()) != nil {
+			return ctx.Err()
 		}
 		err = write(try > 0)
 		if !isRetryable(err) {

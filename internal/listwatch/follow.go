@@ -31,7 +31,7 @@ type Following struct {
 // Follow lists all objects, then watches them, until the context ends. It retries failed attempts.
 func Follow(ctx context.Context, f Following) {
 	state := follower{Following: f}
-	backoff := firstRetry
+	backoff := sleep.Doubling(firstRetry, LastRetry)
 	for ctx.Err() == nil {
 		isList := state.needsList()
 		started := time.Now()
@@ -41,7 +41,7 @@ func Follow(ctx context.Context, f Following) {
 			return
 		}
 		if took > LastRetry { // a long attempt resets the backoff
-			backoff = firstRetry
+			backoff = sleep.Doubling(firstRetry, LastRetry)
 		}
 
 		// A server that ends every watch at once gets the same backoff as one that fails.
@@ -50,8 +50,8 @@ func Follow(ctx context.Context, f Following) {
 			state.handleError(err)
 		}
 		if err != nil || watchEndedAtOnce {
-			Wait(ctx, backoff+sleep.Jitter(ctx, backoff/2))
-			backoff = min(2*backoff, LastRetry)
+			pause := backoff.Step()
+			Wait(ctx, pause+sleep.Jitter(ctx, pause/2)) // simulations cannot seed the jitter of the backoff
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package sleep provides a sleep that a context can interrupt, and the jitter of retries.
+// Package sleep provides a sleep that a context can interrupt, and the delays and the jitter of retries.
 package sleep
 
 import (

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Carrier is the transport protocol of a DNS query.
@@ -192,12 +194,13 @@ func overUDP(ctx context.Context, family Family, server string, query []byte, wa
 	defer conn.Close()
 
 	buf := make([]byte, maxBody)
-	for ; ; wait *= 2 {
+	backoff := sleep.Doubling(wait, time.Hour) // ctx ends long before that
+	for {
 		if _, err := conn.Write(query); err != nil {
 			return nil, lookupError(ctx, err)
 		}
 
-		until := time.Now().Add(wait)
+		until := time.Now().Add(backoff.Step())
 		if d, ok := ctx.Deadline(); ok && d.Before(until) {
 			until = d
 		}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // How long a source is not queried after it has rejected a query because of a rate limit.
@@ -34,8 +36,7 @@ func (b *breaker) note(err error, now time.Time) {
 	}
 	wait := e.RetryAfter
 	if wait <= 0 {
-		const maxDoublings = 6 // enough to reach longestPause
-		wait = firstPause << min(b.strikes, maxDoublings)
+		wait = sleep.Doubled(firstPause, longestPause, b.strikes)
 	}
 	b.strikes++
 	wait = max(wait, time.Second)
@@ -53,13 +54,6 @@ func (w *watch) jitter(d time.Duration) time.Duration {
 
 func (w *watch) randomBelow(limit time.Duration) time.Duration {
 	return time.Duration(w.random.Int64N(int64(limit)))
-}
-
-// backoff returns the delay before a round that had no quorum is retried. last is the previous delay.
-func backoff(last time.Duration) time.Duration {
-	const first, longest = 5 * time.Second, 300 * time.Second
-	next := max(2*last, first)
-	return min(next, longest)
 }
 
 // budget limits the external queries to each provider in an hour.

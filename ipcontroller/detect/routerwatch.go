@@ -77,12 +77,11 @@ func (w *watch) handleRouterAnswer(a Answer) {
 	const maxWait = time.Minute
 	w.routerAnswer = a
 	if a.Err != nil && !w.routerDown() { // the router may not support our queries, so back off
-		doubled := min(2*w.routerWait, maxWait)
-		w.routerWait = max(doubled, w.plan.RouterEvery)
-		w.nextRouter = a.At.Add(w.routerWait)
+		w.nextRouter = a.At.Add(sleep.Doubled(w.plan.RouterEvery, max(maxWait, w.plan.RouterEvery), w.routerErrors))
+		w.routerErrors++
 		return
 	}
-	w.routerWait = 0
+	w.routerErrors = 0
 	w.nextRouter = a.At.Add(w.plan.RouterEvery)
 	if a.Err == nil {
 		w.handleRouterAddress(a.Addr)

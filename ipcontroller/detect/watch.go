@@ -32,17 +32,17 @@ type watch struct {
 	findings  []Finding  // properties of the Internet connection
 	seen      sightings  // the recently reported addresses
 
-	nextRound, nextCanary, nextRouter time.Time     // zero if not scheduled
-	urgent                            bool          // the next round is not a periodic audit
-	canaryAnswers                     []Answer      // the answers that have triggered the next round
-	wait                              time.Duration // current backoff after rounds without a quorum
-	canaryIndex                       int           // selects the source of the next canary, round-robin
-	missed                            int           // consecutive canaries without an answer
+	nextRound, nextCanary, nextRouter time.Time // zero if not scheduled
+	urgent                            bool      // the next round is not a periodic audit
+	canaryAnswers                     []Answer  // the answers that have triggered the next round
+	failedRounds                      int       // consecutive rounds without a quorum
+	canaryIndex                       int       // selects the source of the next canary, round-robin
+	missed                            int       // consecutive canaries without an answer
 
-	routerAnswer Answer        // latest answer of the router
-	routerAddr   netip.Addr    // latest address that the router has reported
-	triedAddr    netip.Addr    // address of the router for which a round was made already
-	routerWait   time.Duration // current backoff for a router that may not support our queries
+	routerAnswer Answer     // latest answer of the router
+	routerAddr   netip.Addr // latest address that the router has reported
+	triedAddr    netip.Addr // address of the router for which a round was made already
+	routerErrors int        // consecutive errors of a router that may not support our queries
 }
 
 // Run detects the address continuously until ctx ends. It calls report from one goroutine, after every round and whenever a single source
@@ -225,7 +225,7 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		if w.nextCanary.IsZero() { // otherwise the round was an audit, and the scheduled canary is kept
 			w.nextCanary = w.nextCanaryTime(now)
 		}
-		w.wait = 0
+		w.failedRounds = 0
 		w.missed = 0
 		w.urgent = false
 		maxJitter := w.plan.Audit / 10
@@ -234,14 +234,16 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
 	case w.state.Waiting(): // a new address needs another round
-		w.wait = 0
+		w.failedRounds = 0
 		w.urgent = true
 		w.nextRound = start.Add(w.plan.Confirm)
 		w.nextCanary = time.Time{}
 	default: // no quorum
-		w.wait = backoff(w.wait)
+		const firstWait, longestWait = 5 * time.Second, 5 * time.Minute
+		wait := sleep.Doubled(firstWait, longestWait, w.failedRounds)
+		w.failedRounds++
 		w.urgent = true
-		w.nextRound = now.Add(w.jitter(w.wait))
+		w.nextRound = now.Add(w.jitter(wait))
 		w.nextCanary = time.Time{}
 		if noResponse(answers) {
 			// The site is probably offline. The next response of a canary starts a round at once.

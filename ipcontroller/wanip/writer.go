@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/spokedns/spokedns/internal/sleep"
 )
@@ -173,6 +173,7 @@ func (w *Writer) takeNewChanges() (out []Change) {
 // writeIfDue writes the ConfigMap if that is due. After a conflict with another write, it reads the ConfigMap again and repeats the
 // decision.
 func (w *Writer) writeIfDue(ctx context.Context) error {
+	backoff := wait.Backoff{Duration: conflictPause, Factor: 2, Jitter: 1, Steps: maxConflicts}
 	for conflicts := 0; ; conflicts++ {
 		conflict, err := w.attempt(ctx)
 		if err == nil || !conflict {
@@ -181,8 +182,7 @@ func (w *Writer) writeIfDue(ctx context.Context) error {
 		if conflicts == maxConflicts {
 			return fmt.Errorf("%w (%d times in a row)", err, conflicts+1)
 		}
-		pause := conflictPause << conflicts
-		_ = sleep.For(ctx, pause+rand.N(pause)) // if ctx ends, the next attempt returns its error
+		_ = sleep.For(ctx, backoff.Step()) // if ctx ends, the next attempt returns its error
 	}
 }
 

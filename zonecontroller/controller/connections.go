@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
@@ -175,9 +176,7 @@ func (c *connection) endPoll() {
 func (c *connection) controlFailed(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	const maxDoublings, maxBackoff = 5, 30 * time.Second
-	backoff := time.Second << min(c.controlFailures, maxDoublings)
-	c.controlAfter = now.Add(min(backoff, maxBackoff))
+	c.controlAfter = now.Add(sleep.Doubled(time.Second, 30*time.Second, c.controlFailures))
 	c.controlFailures++
 }
 

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
@@ -135,13 +136,8 @@ func (z *zoneState) scheduleNext(outcome result) time.Duration {
 		return resync
 	}
 	z.tries++
-	const (
-		firstBackoff = 500 * time.Millisecond
-		maxBackoff   = 30 * time.Second
-		maxDoublings = 6
-	)
-	backoff := firstBackoff << min(z.tries-1, maxDoublings)
-	return min(backoff, maxBackoff)
+	const firstBackoff, maxBackoff = 500 * time.Millisecond, 30 * time.Second
+	return sleep.Doubled(firstBackoff, maxBackoff, z.tries-1)
 }
 
 // load reads the objects, the checkpoint and the ledger.

@@ -122,10 +122,12 @@ func (t *contentTransfer) reopen(ctx context.Context, conf []clause.Statement) e
 func (t *contentTransfer) awaitFile(ctx context.Context, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, t.server.cfg.Timeout)
 	defer cancel()
-	for pause := firstPause; ; pause = min(pause*2, longestPause) {
+	pauses := sleep.Doubling(firstPause, longestPause)
+	for {
 		if exists, err := t.hasFile(ctx, t.config.Zone, file); exists || err != nil {
 			return err
 		}
+		pause := pauses.Step()
 		if err := sleep.For(ctx, pause); err != nil {
 			return fmt.Errorf("%s does not write zone %s into its file %s: %w", t.server.cfg.Name, t.config.Zone, file, err)
 		}

@@ -91,8 +91,9 @@ func (s *Server) awaitZone(ctx context.Context, zone string, within time.Duratio
 
 // await calls done at growing intervals until it reports true, or ctx ends.
 func await(ctx context.Context, done func() bool) bool {
-	for pause := firstPause; !done(); pause = min(pause*2, longestPause) {
-		if sleep.For(ctx, pause) != nil {
+	pauses := sleep.Doubling(firstPause, longestPause)
+	for !done() {
+		if sleep.For(ctx, pauses.Step()) != nil {
 			return false
 		}
 	}

@@ -3,6 +3,8 @@ package updateurl
 import (
 	"fmt"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
@@ -49,8 +51,7 @@ func (r record) isDue(a addresses, now time.Time) bool {
 func (r record) nextAttempt(a addresses) time.Time {
 	delay := time.Duration(r.Pause) * time.Second
 	if a == r.Addresses {
-		const maxDoublings = 6 // enough to reach lastRetry
-		delay = max(delay, min(firstRetry<<min(max(r.Attempts-1, 0), maxDoublings), lastRetry))
+		delay = max(delay, sleep.Doubled(firstRetry, lastRetry, r.Attempts-1))
 	}
 	return r.At.Add(delay)
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
@@ -86,8 +88,7 @@ func (a *applyCall) hasListedType(u *unit) bool {
 
 // failureBackoff returns the delay after a number of consecutive failures. It doubles with each failure after the first.
 func failureBackoff(took time.Duration, times int) time.Duration {
-	doublings := min(times-1, maxDoublings)
-	return min((delayFactor*took)<<doublings, maxDelay)
+	return sleep.Doubled(delayFactor*took, maxDelay, min(times-1, maxDoublings))
 }
 
 func (a *attempts) postponeUnit(u *unit, err error, times int, delay time.Duration) {

@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
+
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
@@ -240,18 +242,13 @@ func excerpt(b []byte) string {
 
 // negotiate requests the domain filter. It retries after transient errors, because a sidecar may start at the same time.
 func (c *client) negotiate(ctx context.Context) (*filter, error) {
-	const tries, firstWait = 4, 200 * time.Millisecond
-	for i := 0; ; i++ {
+	backoff := wait.Backoff{Duration: 200 * time.Millisecond, Factor: 2, Steps: 3}
+	for {
 		header, body, err := c.do(ctx, negotiation(), nil)
 		if err == nil {
 			return readFilter(header, body)
 		}
-		isLastTry := i == tries-1
-		if isLastTry || !isTransient(err) {
-			return nil, err
-		}
-		wait := firstWait << i
-		if sleep.For(ctx, wait) != nil {
+		if backoff.Steps == 0 || !isTransient(err) || sleep.For(ctx, backoff.Step()) != nil {
 			return nil, err
 		}
 	}

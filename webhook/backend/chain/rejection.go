@@ -5,6 +5,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // rejection records that a unit (changes that are made together) was rejected: its desired records, the time of the last rejection, and the
@@ -21,12 +23,13 @@ const firstDelay = 10 * time.Minute
 // maxDoublings limits how often the delay of a failing change is doubled.
 const maxDoublings = 10
 
+// longestDelay is the longest delay after a rejection.
+const longestDelay = firstDelay << maxDoublings
+
 // isPostponed reports whether it is too early for another attempt. During each attempt, resolvers may cache that the name does not
 // exist. So the delay is doubled each time, up to a week.
 func (r rejection) isPostponed(desiredRecords string, now time.Time) bool {
-	repetitions := max(r.Times-1, 0)
-	doublings := min(repetitions, maxDoublings)
-	return r.Wants == desiredRecords && now.Sub(r.At) < firstDelay<<doublings
+	return r.Wants == desiredRecords && now.Sub(r.At) < sleep.Doubled(firstDelay, longestDelay, r.Times-1)
 }
 
 // next returns the state after another rejection.
@@ -64,7 +67,7 @@ func (r *rejectionStore) set(unit string, latest rejection) {
 func (r *rejectionStore) remove(unit string) { r.set(unit, rejection{}) }
 
 // retention is how long a rejection is stored: twice the maximum backoff.
-const retention = 2 * (firstDelay << maxDoublings)
+const retention = 2 * longestDelay
 
 // State implements backend.Resumer. It returns the rejections by zone and unit.
 func (b *Backend) State() json.RawMessage {

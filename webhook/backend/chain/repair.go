@@ -284,9 +284,9 @@ func (r *repair) repeat(ctx context.Context) {
 	b := r.call.backend
 	began := time.Now()
 	timeout := r.call.backend.config.Timeout
-	pause := timeout / checksPerTimeout
+	pauses := sleep.Doubling(timeout/checksPerTimeout, timeout)
 	for len(r.units) > 0 && time.Since(began) < repairTime {
-		if sleep.For(ctx, pause) != nil || b.peer.applying.Acquire(ctx, 1) != nil {
+		if sleep.For(ctx, pauses.Step()) != nil || b.peer.applying.Acquire(ctx, 1) != nil {
 			break
 		}
 		if err := backend.Caught(func() { r.try(ctx, time.Now()) }); err != nil {
@@ -294,7 +294,6 @@ func (r *repair) repeat(ctx context.Context) {
 			r.err = err
 		}
 		b.peer.applying.Release(1)
-		pause = min(2*pause, timeout)
 	}
 	if r.err != nil {
 		b.log.WarnContext(ctx, "a failed change has deleted records or left them without an ownership record, and this could not be repaired",

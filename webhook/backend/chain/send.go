@@ -242,11 +242,12 @@ func (r *sentRequest) quietTime() time.Duration {
 func (r *sentRequest) awaitResult(ctx context.Context) error {
 	timeout := r.call.backend.config.Timeout
 	seen := listingHistory{last: r.call.existing, changedAt: time.Now()}
-	for pause := timeout / checksPerTimeout; ; pause = min(2*pause, timeout/2) {
+	pauses := sleep.Doubling(timeout/checksPerTimeout, timeout/2)
+	for {
 		if finished := r.pollResult(ctx, &seen); finished {
 			return nil
 		}
-		if err := sleep.For(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pauses.Step()); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/command/internal/pod"
@@ -282,9 +283,8 @@ func (d *doctor) retry(ctx context.Context, request func(context.Context) error)
 // await calls done at growing intervals until it reports true, the time is over, or ctx ends.
 func await(ctx context.Context, longest time.Duration, done func() bool) {
 	deadline := time.Now().Add(longest)
-	pause := 50 * time.Millisecond
+	pauses := sleep.Doubling(50*time.Millisecond, time.Second)
 	for !done() && time.Now().Before(deadline) && ctx.Err() == nil {
-		listwatch.Wait(ctx, pause)
-		pause = min(2*pause, time.Second)
+		listwatch.Wait(ctx, pauses.Step())
 	}
 }

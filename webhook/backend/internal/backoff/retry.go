@@ -17,9 +17,7 @@ type Retry struct {
 // NoteFailure sets the delay: none after the first failure, then about 2, 4, 8, … seconds, up to longest.
 func (r *Retry) NoteFailure(ctx context.Context, longest time.Duration) {
 	if r.failures > 0 && longest > 0 {
-		const maxDoublings = 20 // prevents an overflow
-		doublings := min(r.failures, maxDoublings)
-		delay := min(time.Second<<doublings, longest)
+		delay := sleep.Doubled(time.Second, longest, r.failures)
 		r.next = time.Now().Add(delay - sleep.Jitter(ctx, delay)/4) // up to a quarter earlier
 	}
 	r.failures++
