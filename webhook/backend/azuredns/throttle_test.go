@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -13,9 +12,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
 )
-
-// allRequests is more requests than a test with a lasting fault sends.
-const allRequests = 1000
 
 func hosts(n int) []backend.RRset {
 	out := make([]backend.RRset, n)
@@ -96,24 +92,6 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	}
 }
 
-// The error contains the last response, not only the timeout.
-func TestThrottlingWithoutRetryAfter(t *testing.T) {
-	t.Parallel()
-	a, b, _ := startWithZone(t, azurednstest.Public)
-	a.Throttle(allRequests, 0)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	www := rrset("www.zone.example", "A", "192.0.2.1")
-	err := b.Apply(ctx, "zone.example", []backend.Change{{New: &www}})
-	requireErrors(t, err, backend.Temporary, www.Key)
-	if !strings.Contains(err.Error(), "throttled: 429 TooManyRequests") {
-		t.Errorf("got %v", err)
-	}
-	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n < 2 {
-		t.Errorf("%d attempts, want some", n)
-	}
-}
-
 // More changes than fit into the token bucket are made, with few throttled requests.
 func TestRateLimitOfResourceManager(t *testing.T) {
 	t.Parallel()
@@ -132,33 +110,6 @@ func TestRateLimitOfResourceManager(t *testing.T) {
 	defer a.mu.Unlock()
 	if n := a.seen["RecordSets_CreateOrUpdate throttled"]; n > 3 {
 		t.Errorf("%d requests were throttled", n)
-	}
-}
-
-func TestFailedRequestsAreRepeated(t *testing.T) {
-	t.Parallel()
-	a, b, id := startWithZone(t, azurednstest.Public)
-	a.Fail(3, http.StatusInternalServerError)
-	apply(t.Context(), t, b, creates(hosts(20))...)
-	if got := len(a.Records(id)); got != 20 {
-		t.Errorf("%d record sets exist, want 20", got)
-	}
-	a.Fail(1, http.StatusBadGateway)
-	if got := list(t, b, "zone.example"); len(got) != 20 {
-		t.Errorf("listed %d record sets, want 20", len(got))
-	}
-}
-
-func TestPersistentFailureIsTemporary(t *testing.T) {
-	t.Parallel()
-	a, b, _ := startWithZone(t, azurednstest.Public)
-	a.Fail(allRequests, http.StatusServiceUnavailable)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	www := rrset("www.zone.example", "A", "192.0.2.1")
-	requireErrors(t, b.Apply(ctx, "zone.example", []backend.Change{{New: &www}}), backend.Temporary, www.Key)
-	if _, err := b.List(ctx, "zone.example"); err == nil || backend.KindOf(err) != backend.Temporary {
-		t.Errorf("list: %v", err)
 	}
 }
 

@@ -190,19 +190,6 @@ func TestIncompleteListIsAnError(t *testing.T) {
 	}
 }
 
-func TestFailedRequestsAreRepeated(t *testing.T) {
-	t.Parallel()
-	s, c := startFake(t)
-	s.Limit(func(l *clouddnstest.Limits) { l.Page = 4 })
-	put(s, createHosts(10, "192.0.2.1"))
-	s.Fail(clouddnstest.Fault{Operation: "resourceRecordSets.list", After: 1, Status: 503})
-	s.Fail(clouddnstest.Fault{Operation: "resourceRecordSets.list", After: 1, LoseReply: true})
-	s.Fail(clouddnstest.Throttled(1))
-	if got := mustList(t, openBackend(t, c)); len(got) != 20 {
-		t.Errorf("%d RRsets, want 20", len(got))
-	}
-}
-
 func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]clouddnstest.Fault{

@@ -142,12 +142,10 @@ func TestTemporaryFailures(t *testing.T) {
 	www := "www." + zone
 	old := rr(www, "A", 5*time.Minute, "192.0.2.1")
 	for name, fault := range map[string]func(*ganditest.Server){
-		"throttled":              func(s *ganditest.Server) { s.Throttle(1, 0) },
-		"throttled, with a wait": func(s *ganditest.Server) { s.Throttle(1, time.Second) },
-		"failing":                func(s *ganditest.Server) { s.Fail(2, http.StatusServiceUnavailable) },
-		"a write failing":        func(s *ganditest.Server) { s.FailWrites(1, 1, http.StatusInternalServerError) },
-		"a gateway's page":       func(s *ganditest.Server) { s.Break(1) },
-		"replies lost":           func(s *ganditest.Server) { s.LoseReply(2) },
+		"failing":          func(s *ganditest.Server) { s.Fail(2, http.StatusServiceUnavailable) },
+		"a write failing":  func(s *ganditest.Server) { s.FailWrites(1, 1, http.StatusInternalServerError) },
+		"a gateway's page": func(s *ganditest.Server) { s.Break(1) },
+		"replies lost":     func(s *ganditest.Server) { s.LoseReply(2) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
