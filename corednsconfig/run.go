@@ -26,10 +26,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/internal/join"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 	"github.com/spokedns/spokedns/internal/interrupt"
+	"github.com/spokedns/spokedns/internal/probes"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/rbac"
-	"github.com/spokedns/spokedns/internal/status"
 )
 
 // runCommand runs the controller.
@@ -98,7 +98,7 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	management := rest.CopyConfig(cfg)
 	management.QPS, management.Burst = 50, 100
 	return process.Controller{
-		Status: status.Server{
+		Status: probes.Server{
 			Address: c.Listen, Version: program.Version(version), Leader: "spokedns_corednsconfig_leader",
 			Kind: &v1alpha1.DNSForwardingList{}, Unready: "DNSForwardings cannot be read", Log: s.Log,
 		},

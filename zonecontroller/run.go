@@ -17,9 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/spokedns/spokedns/internal/interrupt"
+	"github.com/spokedns/spokedns/internal/probes"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/program"
-	"github.com/spokedns/spokedns/internal/status"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/controller"
@@ -88,7 +88,7 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	cfg.Burst = int(2 * c.QPS)
 	s.Log.Info("starting", "version", program.Version(version), "namespace", c.Namespace)
 	err = process.Controller{
-		Status: status.Server{
+		Status: probes.Server{
 			Address: c.Operations, Version: program.Version(version), Leader: "spokedns_zone_leader",
 			Kind: &v1alpha1.DNSZoneList{}, Unready: "DNSZones cannot be read", Log: s.Log,
 		},

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/spokedns/spokedns/internal/probes"
 	"github.com/spokedns/spokedns/internal/program"
-	"github.com/spokedns/spokedns/internal/status"
 )
 
 // Streams are the outputs of a command.
@@ -68,7 +68,7 @@ func AtLeast[T cmp.Ordered](flag string, value, minimum T) error {
 
 // Controller describes a process that reconciles objects while it is the leader.
 type Controller struct {
-	Status   status.Server // Run sets its fields Registry and Manager
+	Status   probes.Server // Run sets its fields Registry and Manager
 	Election program.Election
 	Memory   uint64          // passed to [program.Frugal], in bytes
 	Manager  manager.Options // the Lease and other options of this controller; Run adds the common options

@@ -1,5 +1,5 @@
-// Package status provides the metrics and probes of controllers.
-package status
+// Package probes provides the metrics and probes of controllers.
+package probes
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package status_test
+package probes_test
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/spokedns/spokedns/internal/status"
+	"github.com/spokedns/spokedns/internal/probes"
 )
 
 // replica is a fake manager with the methods that Server uses.
@@ -49,7 +49,7 @@ func TestServe(t *testing.T) {
 	r := &replica{elected: make(chan struct{})}
 	address := freePort(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	s := &status.Server{
+	s := &probes.Server{
 		Address: address, Version: "v1", Leader: "it_leads", Registry: prometheus.NewRegistry(), Manager: r,
 		Kind: &corev1.PodList{}, Unready: "Pods cannot be read", Log: slog.New(slog.DiscardHandler),
 	}
