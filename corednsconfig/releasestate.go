@@ -11,8 +11,6 @@ import (
 
 // releaseState is what the chart tells its Job about the release. Flux and Helm also uninstall a release that has failed, and run the same
 // hooks then. So the last hook of a successful revision writes an ID into a ConfigMap, and the Job compares that with its own.
-//
-// The chart sets environment variables, because older images do not know the flags.
 type releaseState struct {
 	Namespace          string `hidden:"" env:"POD_NAMESPACE"`
 	Lease              string `hidden:""`

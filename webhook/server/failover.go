@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -43,7 +44,7 @@ func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 		allowed = allowed || limit.Allow() // all attempts count once towards the rate limit
 		return allowed
 	}
-	delay := failoverRetryDelay
+	delays := wait.Backoff{Duration: failoverRetryDelay, Factor: 2, Steps: failoverAttempts}
 	for range failoverAttempts {
 		err := s.whileLeading(ctx, func(ctx context.Context) error { return s.tryMoveRecords(ctx, allow) })
 		if err == nil {
@@ -55,8 +56,7 @@ func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 		case <-s.sites.addressChanged:
 			s.sites.signal() // failOver continues with the latest address
 			return
-		case <-time.After(delay):
-			delay *= 2
+		case <-time.After(delays.Step()):
 		}
 	}
 }
