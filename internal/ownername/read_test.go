@@ -25,7 +25,8 @@ func read(texts, hosts []string, typ string, configured ownername.Format) map[st
 		zone = append(zone, backend.RRset{Key: backend.Key{Name: name, Type: typ}})
 	}
 	matches := map[string][]ownername.Match{}
-	for text, m := range backend.OwnershipRecords(zone, configured, func(r *backend.RRset) (string, bool) { return "owner", r.Values != nil }) {
+	ownerOf := func(r *backend.RRset) (string, bool) { return "owner", r.Values != nil }
+	for text, m := range backend.OwnershipRecords(zone, configured, ownerOf) {
 		matches[text.Name] = append(matches[text.Name], m)
 	}
 	return matches

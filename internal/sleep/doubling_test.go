@@ -10,9 +10,9 @@ import (
 
 func TestDelaysDoubleUpToTheLongest(t *testing.T) {
 	backoff := sleep.Doubling(time.Second, 5*time.Second)
-	for steps, seconds := range []time.Duration{1, 2, 4, 5, 5} {
+	for steps, seconds := range []int{1, 2, 4, 5, 5} {
 		stepped, counted := backoff.Step(), sleep.Doubled(time.Second, 5*time.Second, steps)
-		if want := seconds * time.Second; stepped != want || counted != want {
+		if want := time.Duration(seconds) * time.Second; stepped != want || counted != want {
 			t.Errorf("after %d steps: got %s and %s, want %s", steps, stepped, counted, want)
 		}
 	}

@@ -14,9 +14,6 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 )
 
-// Redacted replaces secrets.
-const Redacted = secret.Hidden
-
 // YAML returns the configuration as an equivalent file, in which defaults are included and secrets are replaced by Redacted. Empty
 // settings are omitted if they are empty by default, and so are those that the program chooses by itself.
 func (f *File) YAML() (string, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -38,7 +39,7 @@ func TestPrintedConfigurationHasNoSecrets(t *testing.T) {
 	if strings.Contains(text, "hush") || strings.Contains(text, "mum") {
 		t.Errorf("a secret is shown:\n%s", text)
 	}
-	if n := strings.Count(text, config.Redacted); n != 2 {
+	if n := strings.Count(text, secret.Hidden); n != 2 {
 		t.Errorf("%d secrets marked as redacted, want 2:\n%s", n, text)
 	}
 }

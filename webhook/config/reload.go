@@ -39,8 +39,6 @@ type Reloader struct {
 	Apply func(ctx context.Context, content []byte, forced bool) error
 	// IsForSuccessor, if set, reports whether a content is meant for the process that replaces this one. Such a content is ignored.
 	IsForSuccessor func(content []byte) bool
-	// Failed, if set, is called with the error for each content that could not be applied.
-	Failed func(ctx context.Context, err error)
 	// Retry is the interval between retries of a failed Apply: a missing file or service may have become available. The default is 10 s.
 	Retry time.Duration
 	Log   *slog.Logger
@@ -162,7 +160,7 @@ func (r *Reloader) reload(ctx context.Context, forced bool) {
 	if err == nil {
 		err = r.activate(ctx, content)
 	}
-	r.recordResult(ctx, content, err)
+	r.recordResult(content, err)
 }
 
 // retry calls Apply again after an error, because a missing file or service may be available now.
@@ -176,7 +174,7 @@ func (r *Reloader) retry(ctx context.Context) {
 	}
 	isReportedAlready := err != nil && err.Error() == r.refused.Error()
 	if !isReportedAlready {
-		r.recordResult(ctx, content, err)
+		r.recordResult(content, err)
 	}
 }
 
@@ -199,7 +197,7 @@ func (r *Reloader) activate(ctx context.Context, content []byte) error {
 }
 
 // recordResult stores, logs and counts the result of reading and activating a content.
-func (r *Reloader) recordResult(ctx context.Context, content []byte, err error) {
+func (r *Reloader) recordResult(content []byte, err error) {
 	if errors.Is(err, errForSuccessor) {
 		r.setRefused(nil)
 		r.metrics.success.Set(1)
@@ -218,9 +216,6 @@ func (r *Reloader) recordResult(ctx context.Context, content []byte, err error) 
 		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
 		r.metrics.total.WithLabelValues("failure").Inc()
 		r.metrics.success.Set(0)
-		if r.Failed != nil {
-			r.Failed(ctx, err)
-		}
 		return
 	}
 

@@ -77,9 +77,8 @@ func follow(t *testing.T, path string) *runningReloader {
 			return nil
 		},
 		IsForSuccessor: func(content []byte) bool { return string(content) == "for the next pod" },
-		Failed:         func(_ context.Context, err error) { f.failed <- err },
 		Retry:          20 * time.Millisecond,
-		Log:            slog.New(slog.NewTextHandler(f.log, nil)),
+		Log:            slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{ReplaceAttr: f.noteFailure})),
 	}
 	r.Register(f.reg)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -324,4 +323,12 @@ func TestTheContentForASuccessorIsIgnored(t *testing.T) {
 	if got := await(t, f.applied); got != "second" {
 		t.Errorf("%q was applied", got)
 	}
+}
+
+// noteFailure passes on the errors that are logged.
+func (f *runningReloader) noteFailure(_ []string, attribute slog.Attr) slog.Attr {
+	if err, isError := attribute.Value.Any().(error); isError {
+		f.failed <- err
+	}
+	return attribute
 }

@@ -188,8 +188,3 @@ func (r *run) suspicionOf(found retention.Finding) string {
 func (r *run) isDangling(value string) bool {
 	return slices.ContainsFunc(r.danglingEdits, func(e danglingEdit) bool { return e.Value == value })
 }
-
-// EditsOf is Parts.Edits if only the objects are known.
-func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
-	return p.InParts(Facts{Claims: claims}).Edits(earlier)
-}

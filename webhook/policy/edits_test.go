@@ -55,7 +55,7 @@ func problemsAfter(t rapid.TB, configurations ...string) string {
 		if err := json.Unmarshal(stored, &memory); err != nil {
 			t.Fatal(err)
 		}
-		dangling, memory = p.Edits(memory, shopAndWiki())
+		dangling, memory = p.InParts(policy.Facts{Claims: shopAndWiki()}).Edits(memory)
 		stored, _ = json.Marshal(memory)
 	}
 	return problemsOf(dangling)
@@ -139,8 +139,8 @@ func TestADanglingEditDoesNotAffectWhatLeavesAnotherList(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, memory := former.Edits(ruleedit.Memory{}, shopAndWiki())
-		dangling, _ := p.Edits(memory, shopAndWiki())
+		_, memory := former.InParts(policy.Facts{Claims: shopAndWiki()}).Edits(ruleedit.Memory{})
+		dangling, _ := p.InParts(policy.Facts{Claims: shopAndWiki()}).Edits(memory)
 		if len(dangling) != 1 {
 			t.Fatalf("%s: got the edits %v, want one", hosts, dangling)
 		}
@@ -162,9 +162,9 @@ func TestEditsOfARuleThatDrops(t *testing.T) {
 		}
 		return p
 	}
-	_, memory := dropping("wiki").Edits(ruleedit.Memory{}, shopAndWiki())
+	_, memory := dropping("wiki").InParts(policy.Facts{Claims: shopAndWiki()}).Edits(ruleedit.Memory{})
 	for host, want := range map[string]int{"autumn": 0, "wkii": 1} {
-		if dangling, _ := dropping(host).Edits(memory, shopAndWiki()); len(dangling) != want {
+		if dangling, _ := dropping(host).InParts(policy.Facts{Claims: shopAndWiki()}).Edits(memory); len(dangling) != want {
 			t.Errorf("%s: got the problems %q, want %d", host, problemsOf(dangling), want)
 		}
 	}
@@ -221,7 +221,7 @@ func FuzzStoredRules(f *testing.F) {
 		conditions := []ruleedit.Condition{{Field: "ingressClasses", Value: "public"}, {Field: field, Value: value}}
 		stored := ruleedit.Memory{Accepted: []ruleedit.Rule{{View: "public", Action: "keep", Conditions: conditions}, {Conditions: conditions}}}
 		p.FormerKeys(stored) // must not panic
-		if _, next := p.Edits(stored, shopAndWiki()); len(next.Accepted) != 2 {
+		if _, next := p.InParts(policy.Facts{Claims: shopAndWiki()}).Edits(stored); len(next.Accepted) != 2 {
 			t.Errorf("the accepted rules are %v, want the filters and one rule", next.Accepted)
 		}
 	})

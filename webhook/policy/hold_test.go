@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 func gatewayRule() policy.Config {
@@ -245,7 +246,7 @@ func TestWhichDecisionsNeedTheExistingRecords(t *testing.T) {
 	checked := func(addresses string) string {
 		return "targets: {hub: {static: [" + addresses + "], check: {tcp: 1, every: 1s, failures: 1}}}"
 	}
-	facts := policy.Facts{Check: func(string, string, time.Duration) (policy.Health, error) { return policy.HealthUp, nil }}
+	facts := policy.Facts{Check: func(string, string, time.Duration) (health.State, error) { return health.Up, nil }}
 	for _, c := range []struct {
 		rules, config, reported string
 		fails                   bool

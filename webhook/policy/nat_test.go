@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 func toNAT() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "nat"} }
@@ -166,11 +167,11 @@ func TestNATWithReadyEndpoints(t *testing.T) {
 	rule := toNAT()
 	rule.Ready = true
 	first, second := ingress("a/www", "nginx", wwwHost, "10.20.0.1"), ingress("b/www", "nginx", wwwHost, "10.20.0.2")
-	for _, ofSecond := range []policy.Health{policy.HealthDown, policy.HealthUnknown} {
-		states := map[*claim.Claim]policy.Health{first: policy.HealthUp, second: ofSecond}
+	for _, ofSecond := range []health.State{health.Down, health.Unknown} {
+		states := map[*claim.Claim]health.State{first: health.Up, second: ofSecond}
 		facts := policy.Facts{
 			Claims: objects(first, second), Published: records(ep(wwwHost + " A 203.0.113.1")),
-			Ready: func(c *claim.Claim, _ string, _ time.Duration) policy.Health { return states[c] },
+			Ready: func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c] },
 		}
 		if got := valuesIn(adjust(t, withNAT(rule), facts, endpointsWithTargets(first, second)...)); got != "203.0.113.1" {
 			t.Errorf("with the health %v, %q is published", ofSecond, got)

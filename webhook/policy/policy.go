@@ -34,6 +34,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
@@ -147,9 +148,9 @@ type Facts struct {
 	LastDefaultClass string
 	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
 	// are no checks.
-	Check func(target, address string, ttl time.Duration) (Health, error)
+	Check func(target, address string, ttl time.Duration) (health.State, error)
 	// Ready returns the health of the Services behind a host of a claim. nil: they are not watched.
-	Ready func(c *claim.Claim, host string, ttl time.Duration) Health
+	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
 	// ReadyUnknown is a message about why Ready has no information, and about the consequences. It is "" if Ready works.
 	ReadyUnknown string
 	// Covers reports whether the canonical name is in a zone of the view. nil: views have only the zones of the configuration.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 func TestAnUnknownClassOnlyHoldsANameIfItMatters(t *testing.T) {
@@ -75,8 +76,8 @@ func TestAnUnknownClassOnlyHoldsANameIfItMatters(t *testing.T) {
 
 func TestWhichObjectGivesWayToAHealthierOne(t *testing.T) {
 	const ready, downAndUp = "{action: keep, ready: true}", "ingress/down/x 203.0.113.1; ingress/up/x 10.0.0.2"
-	health := func(c *claim.Claim, _ string, _ time.Duration) policy.Health {
-		return map[string]policy.Health{"up": policy.HealthUp, "down": policy.HealthDown}[c.Namespace] // All others are unknown.
+	health := func(c *claim.Claim, _ string, _ time.Duration) health.State {
+		return map[string]health.State{"up": health.Up, "down": health.Down}[c.Namespace] // All others are unknown.
 	}
 	checkRecords(t, map[string]situation{
 		"all are down": {

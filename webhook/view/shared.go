@@ -23,9 +23,9 @@ type policiesByView map[string]map[string]share.Policy
 type sharePlanner struct {
 	views   *zones.Views
 	results *results
-	claims  Claims                                                             // nil if the webhook does not watch objects
-	ready   func(c *claim.Claim, host string, ttl time.Duration) policy.Health // nil if readiness is not checked
-	changed func()                                                             // see Config.SharingChanged
+	claims  Claims                                                            // nil if the webhook does not watch objects
+	ready   func(c *claim.Claim, host string, ttl time.Duration) health.State // nil if readiness is not checked
+	changed func()                                                            // see Config.SharingChanged
 }
 
 // lastSharePolicies returns the policies with which an Adjust begins: the last policies of existing names that are checked for readiness.

@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/health"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -81,8 +82,8 @@ type Config struct {
 	// Moves returns the changes of a site's addresses, for FailOver.
 	Moves func(target string) Moves
 	// Check returns the health of a target's address, and Ready that of an object's endpoints; see policy.Facts.
-	Check func(target, address string, ttl time.Duration) (policy.Health, error)
-	Ready func(c *claim.Claim, host string, ttl time.Duration) policy.Health
+	Check func(target, address string, ttl time.Duration) (health.State, error)
+	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
 	// ReadyUnknown returns why Ready has no information, and the consequences. It is nil if Ready always has information.
 	ReadyUnknown func() string
 	// Registry determines which records external-dns owns.

@@ -26,7 +26,7 @@ const (
 
 // publisher publishes the names of one cluster.
 type publisher struct {
-	*view.Provider
+	view.Whole
 	backend *rfc2136.Backend
 }
 
@@ -46,7 +46,7 @@ func newPublisher(addr, zone string, number int, share *policy.Share) (*publishe
 		Policy: rules, Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprintf("cluster-%d", number)}),
 		Log: slog.New(slog.DiscardHandler), Metrics: view.NewMetrics(prometheus.NewRegistry()),
 	})
-	return &publisher{p, b}, err
+	return &publisher{view.Whole{InParts: p}, b}, err
 }
 
 // publish synchronizes as external-dns does, until all endpoints exist.

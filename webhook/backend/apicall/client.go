@@ -122,7 +122,7 @@ func RetryAfter(resp *http.Response) time.Duration {
 		"Retry-After-Ms": time.Millisecond, "X-Ms-Retry-After-Ms": time.Millisecond, "Retry-After": time.Second,
 	} {
 		if n, err := strconv.Atoi(resp.Header.Get(header)); err == nil && n > 0 {
-			return min(time.Duration(n), time.Hour/unit) * unit
+			return time.Duration(min(n, int(time.Hour/unit))) * unit
 		}
 	}
 	if at, err := http.ParseTime(resp.Header.Get("Retry-After")); err == nil {
