@@ -41,6 +41,9 @@ func (e *Error) Error() string {
 		path := strings.Split(e.Field, ".")
 		name := path[len(path)-1]
 		value := secret.Shown(name, e.Value)
+		if !strings.Contains(value, secret.Hidden) {
+			value = secret.HideAfterName(value)
+		}
 		text = fmt.Sprintf("%q: %s", secret.Clipped(value, maxPartLength), text)
 	}
 	if e.Field != "" {

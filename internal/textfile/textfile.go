@@ -54,7 +54,8 @@ func isShellPipe(path string) bool {
 }
 
 // Decode converts a text to UTF-8 with Unix line ends. A text without a byte-order mark must be UTF-8 already.
+// As in YAML, a carriage return also ends a line, and joined files may have further marks.
 func Decode(text []byte) []byte {
 	text, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // it replaces invalid UTF-16, and so never fails
-	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
+	return []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n", "\uFEFF", "").Replace(string(text)))
 }

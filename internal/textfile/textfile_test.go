@@ -20,6 +20,8 @@ func TestRead(t *testing.T) {
 		"unchanged":                    text,
 		"CRLF":                         windows,
 		"UTF-8 with a byte-order mark": "\uFEFF" + windows,
+		"CR":                           strings.ReplaceAll(text, "\n", "\r"),
+		"joined files":                 strings.Replace(windows, "zones", "\uFEFFzones", 1),
 		"UTF-16, little-endian":        inUTF16(windows, binary.LittleEndian),
 		"UTF-16, big-endian":           inUTF16(text, binary.BigEndian),
 	} {
@@ -42,7 +44,7 @@ func TestRead(t *testing.T) {
 
 // Callers recognize other formats and encodings by their bytes.
 func TestBytesWithoutAMarkAreKept(t *testing.T) {
-	for _, text := range []string{"", "a", "Z\xfcrich\n", "\x1f\x8b\x00\r"} {
+	for _, text := range []string{"", "a", "Z\xfcrich\n", "\x1f\x8b\x00"} {
 		if got := textfile.Decode([]byte(text)); string(got) != text {
 			t.Errorf("%q becomes %q", text, got)
 		}

@@ -64,6 +64,7 @@ func Explain(message string) string {
 		{"found a tab character", "a line must be indented with spaces, not with tabs"},
 		{"not allowed in this context", "the settings of one mapping must begin in the same column"},
 		{"did not find expected", "the settings of one mapping must begin in the same column"},
+		{"non-map value is specified", "write a colon and a space between a setting and its value"},
 		{"could not find expected", "a colon or a quote may be missing"},
 	} {
 		if strings.Contains(message, m.message) {

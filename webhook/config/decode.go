@@ -10,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/spelling"
 )
@@ -74,7 +75,7 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 		i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == e.key })
 		if i < 0 {
 			names := fieldNames(fields)
-			d.fail(e.pos, join(path, e.key), "", "unknown setting"+spelling.Suggest(e.key, names))
+			d.fail(e.pos, join(path, secret.HideAfterName(e.key)), "", "unknown setting"+spelling.Suggest(e.key, names))
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
 		}

@@ -41,6 +41,9 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 					"failover, externalDNS, server, kubernetes, log",
 			},
 		},
+		{"a secret without a colon", good + "server: {basicAuth: {password hush}}\n", []string{"basicAuth.password (redacted): unknown setting"}},
+		{"a secret without a comma", good + "log: {level: info password: hush}\n", []string{`log.level: "info password: (redacted)": must be`}},
+		{"no colon", good + "dryRun true\n", []string{"write a colon and a space between a setting and its value"}},
 		{"unknown nested setting", good + "server: {tls: {cert: a}}\n", []string{"config.yaml:2:16: server.tls.cert: unknown setting"}},
 		{
 			"unknown setting in a rule", inRule("{action: keep, matches: {}}"),
