@@ -60,7 +60,8 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.blocks)
-	notAfterNow := func(at time.Time) time.Time { return now.Add(min(0, at.Sub(now))) } // the clock of the previous leader may be ahead
+	// The clock of the previous leader may be ahead.
+	notAfterNow := func(at time.Time) time.Time { return slices.MinFunc([]time.Time{at, now}, time.Time.Compare) }
 	for _, stored := range all {
 		b := &block{blocking: blocking{min(stored.Share, maxBlockedShare), notAfterNow(stored.Since), notAfterNow(stored.LimitedAt)}}
 		b.restoredSince = b.blockedAt

@@ -52,3 +52,9 @@ func TestEachExclusionOfAnEarlierReleaseIsRecognized(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartKeepsTheTimesOfABlock(t *testing.T) {
+	if got := play(t, "0 xxxxxx, restart").Blocked(); len(got) != 1 || !got[0].Since.Equal(second(0)) || !got[0].LimitedAt.IsZero() {
+		t.Errorf("got %+v, want a block since the start, and no time for the limit", got)
+	}
+}
