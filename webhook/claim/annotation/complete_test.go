@@ -19,7 +19,7 @@ import (
 func TestListsHaveEveryAnnotationThatTheCodeReads(t *testing.T) {
 	listed := annotation.Names(slices.Concat(annotation.Overrides(), annotation.OfExternalDNS(), annotation.OfProviders(),
 		annotation.OfControllers(), annotation.OfLoadBalancers(), annotation.OfOtherOperators()))
-	read := annotationsIn(parseCode(t, "claim", "policy", "view"))
+	read := annotationsIn(parseCode(t, "claim", "policy", "view", "status"))
 	for _, name := range read {
 		if !slices.Contains(listed, name) {
 			t.Errorf("the code reads the annotation %s: add it to lists.go, and run make generate", name)
@@ -38,6 +38,9 @@ func parseCode(t *testing.T, folders ...string) (files []*ast.File) {
 	t.Helper()
 	for _, folder := range folders {
 		err := filepath.WalkDir(filepath.Join("../..", folder), func(path string, _ fs.DirEntry, err error) error {
+			if filepath.Base(path) == "zonesource" { // it reads DNSZones, which request no names
+				return fs.SkipDir
+			}
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
