@@ -99,7 +99,9 @@ func (v service) object(s *site) runtime.Object {
 	for _, host := range v.hosts {
 		hosts = append(hosts, s.name(host))
 	}
-	o.Annotations[hostnameAnnotation] = strings.Join(hosts, ",")
+	if len(hosts) > 0 { // external-dns requests an empty name, of which the webhooks of other tests would warn
+		o.Annotations[hostnameAnnotation] = strings.Join(hosts, ",")
+	}
 	o.Finalizers = v.finalizers
 	for _, address := range v.at {
 		entry := corev1.LoadBalancerIngress{IP: address}
