@@ -41,8 +41,9 @@ func endpointParts(in *body) iter.Seq2[[]*endpoint.Endpoint, error] {
 }
 
 var (
-	errEnough = errors.New("the rest of the request is not needed")
-	errSyntax = errors.New("the request does not contain endpoints or changes of external-dns")
+	errEnough    = errors.New("the rest of the request is not needed")
+	errHugeValue = errors.New("an endpoint has more than 64 MiB") // it is temporary, like every excess of a limit
+	errSyntax    = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
 // partReader decodes a body, and keeps only one part in memory.
@@ -62,12 +63,15 @@ func newPartReader(in *body) *partReader {
 // end returns the error of a body whose value was read with the result err. Nothing may follow that value.
 func (r *partReader) end(err error) error {
 	if err == nil {
-		if _, next := r.Token(); !errors.Is(next, io.EOF) || r.value.N == 0 {
+		if _, next := r.Token(); !errors.Is(next, io.EOF) || r.value.N <= 0 {
 			err = cmp.Or(next, errSyntax)
 		}
 	}
 	if err == nil || errors.Is(err, errEnough) {
 		return nil
+	}
+	if r.value.N <= 0 {
+		return cmp.Or(r.body.failure, errHugeValue)
 	}
 	return cmp.Or(r.body.failure, malformed(err))
 }

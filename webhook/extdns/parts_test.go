@@ -191,7 +191,7 @@ func (r *refusing) ApplyParts(_ context.Context, parts iter.Seq2[*plan.Changes, 
 // One endless value must not fill the memory, although changes may be much larger.
 func TestASingleValueIsLimited(t *testing.T) {
 	for _, beginning := range []string{`{"x":"`, `{"create":[{"dnsName":"`} {
-		if status, _ := post([]byte(beginning + strings.Repeat("a", 65<<20) + `"}]}`)); status != http.StatusBadRequest {
+		if status, _ := post([]byte(beginning + strings.Repeat("a", 65<<20) + `"}]}`)); status != http.StatusServiceUnavailable {
 			t.Errorf("%s: status %d", beginning, status)
 		}
 	}
