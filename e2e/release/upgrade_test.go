@@ -57,6 +57,7 @@ func TestUpgrade(t *testing.T) {
 		name:           "the upgrade",
 		removedIngress: "first",
 		addedIngress:   "second",
+		awaitsRestore:  true,
 		membership:     joined,
 		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
@@ -121,6 +122,7 @@ func (h *suite) blockDeletionsIn(namespaces ...string) {
 type versionChange struct {
 	name                         string
 	removedIngress, addedIngress string
+	awaitsRestore                bool       // the Lease does not show that the installation is not new, so a removal that is pending needs a confirmation
 	membership                   membership // of the joined cluster, before the change
 	helmArgs                     func(namespace string) []string
 }
@@ -151,6 +153,9 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	h.must(group.Wait())
 
 	h.awaitAnswer(h.Public.Addr, change.addedIngress+".example.org", "A", hub)
+	if change.awaitsRestore {
+		h.shell(h.TempDir(), stack.WebhookProgram(h.T)+" confirm --yes --from-namespace=default -n "+release.Spoke)
+	}
 	h.awaitNoAddress(h.Public.Addr, change.removedIngress+".example.org")
 	h.publishWithOwnRoles("host-" + change.addedIngress + ".example.org")
 	h.awaitNoAddress(h.Public.Addr, "host-"+change.removedIngress+".example.org")
