@@ -122,7 +122,7 @@ func (h *suite) blockDeletionsIn(namespaces ...string) {
 type versionChange struct {
 	name                         string
 	removedIngress, addedIngress string
-	awaitsRestore                bool       // the Lease does not show that the installation is not new, so a removal that is pending needs a confirmation
+	awaitsRestore                bool       // the installation counts as new, so a pending removal needs a confirmation
 	membership                   membership // of the joined cluster, before the change
 	helmArgs                     func(namespace string) []string
 }
