@@ -207,7 +207,7 @@ func settings(t *testing.T) map[string]bool {
 
 func TestRunbooksQuoteExistingLogMessages(t *testing.T) {
 	var code strings.Builder
-	for _, program := range []string{"webhook", "ipcontroller", "corednsconfig", "zonecontroller", "program"} {
+	for _, program := range []string{"webhook", "ipcontroller", "corednsconfig", "zonecontroller", "internal"} {
 		err := filepath.WalkDir(filepath.Join(stack.Root(), program), func(path string, _ os.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
 				code.WriteString(readFile(t, path))

@@ -63,11 +63,12 @@ func upToDate(program, checkout string) bool {
 	if err != nil {
 		return false
 	}
-	err = filepath.WalkDir(checkout, func(_ string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(checkout, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && slices.Contains([]string{".git", ".tools", "bin", "dist", "docs", "e2e", "release"}, d.Name()) {
+		isAtTop := d.IsDir() && filepath.Dir(path) == filepath.Clean(checkout)
+		if isAtTop && slices.Contains([]string{".git", ".tools", "bin", "dist", "docs", "e2e", "release"}, d.Name()) {
 			return fs.SkipDir
 		}
 		info, err := d.Info()

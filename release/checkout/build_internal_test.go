@@ -11,7 +11,7 @@ func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
 	checkout := t.TempDir()
 	built := time.Now().Add(-time.Hour)
 	program := filepath.Join(checkout, "bin", "program")
-	source := filepath.Join(checkout, "webhook", "main.go")
+	source := filepath.Join(checkout, "webhook", "release", "release.go") // only the folder release at the top is skipped
 	tests := filepath.Join(checkout, "e2e", "stack.go")
 	for _, path := range []string{program, source, tests} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -28,7 +28,7 @@ func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
 		}
 	}
 	resetTimes := func() {
-		for _, path := range []string{checkout, filepath.Dir(source), source} {
+		for _, path := range []string{checkout, filepath.Join(checkout, "webhook"), filepath.Dir(source), source} {
 			setModTime(path, -time.Minute)
 		}
 		setModTime(program, 0)
