@@ -176,7 +176,7 @@ func (s *State) has(kind problem.Kind) bool {
 
 // checkProblems returns the webhook's problems, except those that other checks contain.
 func (s *State) checkProblems(others []Result) (all []Result) {
-	isShown := func(k problem.Kind) bool { return k.IsNote() && !k.IsFoundByDoctor() && k != problem.ExternalDNSSilent }
+	isShown := func(k problem.Kind) bool { return k.IsNote() && k != problem.ExternalDNSSilent }
 	for _, p := range problem.Summarized(problem.Where(s.Health.Problems, isShown)) {
 		hasSameError := func(z view.ZoneHealth) bool { return z.Error != "" && z.View == p.View && z.Zone == p.Zone }
 		containsIt := func(r Result) bool { return strings.Contains(r.Message, p.Message) }

@@ -13,9 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
-// problemPatience is how long a problem must last to get an Event, if it may end by itself. Its end must last as long, because one problem
-// often follows another, and a reload forgets them for a moment.
-const problemPatience = 15 * time.Second
+// endPatience is how long the end of a problem must last to get an Event. One problem often follows another, and a reload forgets them for
+// a moment.
+const endPatience = problem.Briefly
 
 // Pod decides which problems get an Event on the webhook's pod. The zero value has seen no problem.
 type Pod struct {
@@ -76,19 +76,11 @@ func (p *Pod) Due(problems []problem.Problem, isKnown func(view string) bool, no
 func (p *podProblem) isDue(kind problem.Kind, gist string, now time.Time) bool {
 	switch p.told {
 	case "":
-		return isUrgent(kind) || now.Sub(p.since) >= problemPatience
+		return now.Sub(p.since) >= kind.Patience()
 	case gist:
 		return now.Sub(p.toldAt) >= repeatInterval
 	}
 	return now.Sub(p.toldAt) >= minInterval
-}
-
-// isUrgent reports whether a problem gets its Event at once: a user waits for the result of an edit, or the problem may only last a moment.
-func isUrgent(kind problem.Kind) bool {
-	return slices.Contains([]problem.Kind{
-		problem.ConfigurationRefused, problem.DomainFilterOutdated, problem.EditSelectsNothing, problem.DeletionsRefused,
-		problem.TargetAddressUnknown, problem.OwnerIDInUse, problem.HeartbeatFailed, problem.FailoverFailed, problem.FailoverPutOff,
-	}, kind)
 }
 
 // resumed returns an Event for each view whose changes were reported as stopped, and no longer are.
@@ -100,7 +92,7 @@ func (p *Pod) resumed(problems []problem.Problem, now time.Time) (due []Event) {
 		if slices.ContainsFunc(problems, stops) {
 			p.stopped[view] = now
 		}
-		if now.Sub(p.stopped[view]) < problemPatience {
+		if now.Sub(p.stopped[view]) < endPatience {
 			continue
 		}
 		delete(p.stopped, view)

@@ -29,9 +29,8 @@ const (
 
 // Sorted orders problems by the urgency of their kinds, and then by view and zone.
 func Sorted(all []Problem) []Problem {
-	kinds := Kinds()
 	slices.SortFunc(all, func(a, b Problem) int {
-		return cmp.Or(cmp.Compare(slices.Index(kinds, a.Kind), slices.Index(kinds, b.Kind)),
+		return cmp.Or(cmp.Compare(a.Kind.rank(), b.Kind.rank()),
 			strings.Compare(a.View, b.View), strings.Compare(a.Zone, b.Zone), strings.Compare(a.Message, b.Message))
 	})
 	return all
