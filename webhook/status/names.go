@@ -33,6 +33,9 @@ const (
 	Unasked   State = "unasked"   // an object requests it, but external-dns does not
 	Leaving   State = "leaving"   // its deletion is pending: external-dns published it and no longer requests it
 	Foreign   State = "foreign"   // it has records that nothing in this cluster requests
+
+	// Outside means that no view has a zone for the name, so only a Row has this state.
+	Outside State = "outside"
 )
 
 // States returns all states, beginning with the states that users should check.
@@ -57,6 +60,8 @@ func (s State) Text() string {
 		return "pending deletion"
 	case Foreign:
 		return "unmanaged"
+	case Outside:
+		return "in no zone"
 	}
 	return string(s)
 }
@@ -184,11 +189,10 @@ func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner
 func (k *knowledge) explain(host string) []Name {
 	var names []Name
 	for _, v := range k.Views.All {
-		if zone, isInUse := k.Zoning.ZoneOf(v, host); zone != "" {
+		if zone, _ := k.Zoning.ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
 			n.Findings = k.findings(&n)
 			n.Hints = slices.Concat(n.otherFindings(), k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
-			n.RecordsUnknown = !isInUse
 			names = append(names, n)
 		}
 	}
@@ -199,7 +203,8 @@ func (k *knowledge) explain(host string) []Name {
 func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	existing := k.existingRecords(v, host)
 	claims := k.claims(host)
-	n := Name{View: v.Name, Host: host, Zone: zone}
+	_, isInUse := k.Zoning.ZoneOf(v, host)
+	n := Name{View: v.Name, Host: host, Zone: zone, RecordsUnknown: !isInUse}
 	for _, c := range k.HistoryOf(v.Name, host) {
 		n.History = append(n.History, Change(c))
 	}

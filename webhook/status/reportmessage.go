@@ -15,30 +15,33 @@ import (
 
 // message returns the text of a report: its hosts, their state, and the reasons for the first host.
 func (r *reporter) message(of *report.Report) string {
+	state, details := r.describe(of)
+	if len(of.Hosts) > 1 && of.View != "" && details != "" {
+		details = "for " + of.Hosts[0] + ", " + details
+	}
+	parts := []string{report.ListHosts(of.Hosts), state, details}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ": ")
+}
+
+// describe returns the state of a report's first host as text, and the reasons.
+func (r *reporter) describe(of *report.Report) (state, details string) {
 	c, host := of.Object, of.Hosts[0]
-	var state string
 	var reasons []string
 	switch {
 	case of.View != "":
 		state, reasons = r.describeInView(of)
 	case of.Reason == report.OutsideZones:
-		state = "not published by this installation" // another one may have its zone
-		reasons = []string{"it is in none of the zones: " + report.ListHosts(r.Zoning.Names())}
+		state, reasons = "not published by this installation", []string{r.spelling.whyOutside(host)} // another one may have its zone
 	case of.Reason == report.Refused:
 		state, reasons = Refused.Text(), r.denialsOf(c, host)
 	case of.Reason == report.Defended:
 		state, reasons = "kept for this object", r.requestersOf(c)
 	case of.Reason == report.Doubtful: // the remarks are about the object
-		return joinDetails(reasonsOf(r.examiner.Remarks(c)))
+		reasons = reasonsOf(r.examiner.Remarks(c))
 	default:
 		state, reasons = Unasked.Text(), []string{of.Why}
 	}
-
-	hosts, details := report.ListHosts(of.Hosts), joinDetails(reasons)
-	if len(of.Hosts) > 1 && of.View != "" && details != "" {
-		details = "for " + host + ", " + details
-	}
-	return strings.Join(slices.DeleteFunc([]string{hosts, state, details}, func(part string) bool { return part == "" }), ": ")
+	return state, joinDetails(reasons)
 }
 
 // describeInView returns the state of a report's first host in its view, and the reasons.

@@ -15,9 +15,16 @@ import (
 
 // Survey returns what Explain says about the names of each object. Records count as changed if they were written since a time.
 func (j *Judge) Survey(since time.Time) report.Survey {
-	k := j.knowledge()
+	r := j.knowledge().reporter(since)
+	return report.Survey{
+		Reports: r.all, Message: r.message, Records: r.records, Objects: r.Facts, ListedAt: r.listedAt, IsDecided: r.HasSynchronized(),
+	}
+}
+
+func (k *knowledge) reporter(since time.Time) *reporter {
 	r := &reporter{
 		knowledge: k, since: since, listedAt: since, rulesNow: k.RulesWithFacts(), defenses: map[claim.Ref][]view.Defense{},
+		spelling: NewZoneSpelling(k.Zoning.Names()),
 	}
 	if k.Snapshot != nil && k.Snapshot.ListedAt.After(since) {
 		r.listedAt = k.Snapshot.ListedAt
@@ -27,9 +34,7 @@ func (j *Judge) Survey(since time.Time) report.Survey {
 			r.defenses[d.Holder] = append(r.defenses[d.Holder], d)
 		}
 	}
-	return report.Survey{
-		Reports: r.all, Message: r.message, Records: r.records, Objects: k.Facts, ListedAt: r.listedAt, IsDecided: k.HasSynchronized(),
-	}
+	return r
 }
 
 // reporter sorts the names of each object by what its users should know. Only one goroutine may use it.
@@ -38,29 +43,45 @@ type reporter struct {
 	since, listedAt time.Time // the records that were written in between count as changed
 	rulesNow        policy.Parts
 	defenses        map[claim.Ref][]view.Defense // by the owner of the name
+	spelling        *ZoneSpelling
 
 	reports []report.Report // of the current object
 }
 
 func (r *reporter) all(yield func([]report.Report) bool) {
-	for c := range claim.All(r.Facts) {
+	for c := range r.objects {
 		if !yield(r.reportsOf(c)) {
-			return
-		}
-	}
-	for object := range r.Noticed.Unlisted {
-		if r.Facts.ByRef(object) == nil && !yield(r.reportsOf(&claim.Claim{Ref: object})) {
 			return
 		}
 	}
 }
 
+// objects yields the known objects, and those of which only external-dns has reported names.
+func (r *reporter) objects(yield func(*claim.Claim) bool) {
+	for c := range claim.All(r.Facts) {
+		if !yield(c) {
+			return
+		}
+	}
+	for object := range r.Noticed.Unlisted {
+		if r.Facts.ByRef(object) == nil && !yield(&claim.Claim{Ref: object}) {
+			return
+		}
+	}
+}
+
+// requestedBy returns the hosts of an object. A route without a Gateway can have finding.NoHost.
+func (r *reporter) requestedBy(c *claim.Claim) []string {
+	if len(c.Unserved)+len(r.Noticed.Unlisted[c.Ref]) == 0 {
+		return c.Hosts
+	}
+	return slices.Concat(c.Hosts, c.Unserved, r.Noticed.Unlisted[c.Ref])
+}
+
 func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
 	r.reports = r.reports[:0]
-	for _, hosts := range [][]string{c.Hosts, c.Unserved, r.Noticed.Unlisted[c.Ref]} {
-		for _, host := range hosts {
-			r.addHost(c, host)
-		}
+	for _, host := range r.requestedBy(c) {
+		r.addHost(c, host)
 	}
 	lacksHosts := c.Kind == "ingress" && len(c.Hosts) == 0 && !c.IsTerminating
 	remarks := r.examiner.Remarks(c)
@@ -105,10 +126,19 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 		r.addInViews(c, host)
 	case isFiltered: // it is meant for another installation
 	case r.Noticed.Outside[host]:
-		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark}, "")
+		r.addOutside(c, host, report.Brief)
 	case c.Awaits(host) || c.LacksAddress(host): // external-dns does not report it yet
-		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark, Patience: report.Long}, "")
+		r.addOutside(c, host, report.Long)
 	}
+}
+
+// addOutside adds a host that is in no zone. Another installation may have its zone, so only a typing error is a mistake.
+func (r *reporter) addOutside(c *claim.Claim, host string, patience report.Patience) {
+	subject := report.Subject{Reason: report.OutsideZones, Level: report.Remark, Patience: patience}
+	if r.spelling.Missed(host) != "" {
+		subject.Level = report.Warning
+	}
+	r.add(c, host, subject, "")
 }
 
 func (r *reporter) addInViews(c *claim.Claim, host string) {

@@ -53,6 +53,14 @@ const (
 	Long                  // it is normal for a while, such as until the next synchronization
 )
 
+// Duration returns how long a state must last.
+func (p Patience) Duration() time.Duration {
+	if p == Long {
+		return 70 * time.Second // longer than the default interval of external-dns
+	}
+	return 4 * time.Second
+}
+
 // Subject is what the names in one report have in common.
 type Subject struct {
 	View     string // "" if it concerns all views

@@ -1,0 +1,65 @@
+package status
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/status/report"
+)
+
+// ZoneSpelling finds the zones that host names miss by a typing error. Only one goroutine may use it.
+type ZoneSpelling struct {
+	zones []string
+	meant map[string]string // by domain; many hosts have the same one
+}
+
+// NewZoneSpelling returns the ZoneSpelling for some canonical zone names.
+func NewZoneSpelling(zones []string) *ZoneSpelling {
+	return &ZoneSpelling{zones: zones, meant: map[string]string{}}
+}
+
+// Missed returns the zone that a host would be in without a typing error. It returns "" if there is none, or if the host is in a zone.
+func (s *ZoneSpelling) Missed(host string) (zone string) {
+	for domain := host; domain != ""; _, domain, _ = strings.Cut(domain, ".") {
+		switch meant := s.meantBy(domain); {
+		case meant == domain:
+			return ""
+		case zone == "":
+			zone = meant
+		}
+	}
+	return zone
+}
+
+// meantBy returns the zone that is equal to a domain, or else one that only differs by a typing error, or "".
+func (s *ZoneSpelling) meantBy(domain string) string {
+	meant, isKnown := s.meant[domain]
+	if isKnown {
+		return meant
+	}
+	i := slices.Index(s.zones, domain)
+	if i < 0 {
+		i = slices.IndexFunc(s.zones, func(zone string) bool {
+			hasSimilarLength := max(len(zone)-len(domain), len(domain)-len(zone)) <= 1
+			return hasSimilarLength && strings.Count(zone, ".") == strings.Count(domain, ".") && spelling.IsTypo(domain, zone)
+		})
+	}
+	if i >= 0 {
+		meant = s.zones[i]
+	}
+	s.meant[domain] = meant
+	return meant
+}
+
+// whyOutside returns the reason for a host that is in no zone.
+func (s *ZoneSpelling) whyOutside(host string) string {
+	why := "it is in none of the zones: " + report.ListHosts(s.zones)
+	zone := s.Missed(host)
+	if zone == "" {
+		return why
+	}
+	labels := strings.Split(host, ".")
+	inZone := labels[:len(labels)-strings.Count(zone, ".")-1]
+	return why + "; did you mean " + strings.Join(append(inZone, zone), ".") + "?"
+}
