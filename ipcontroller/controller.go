@@ -38,6 +38,7 @@ type controller struct {
 	events     *events
 	records    *records
 	callers    []*updateurl.Caller
+	urlChanged chan struct{} // has an element after an update URL has begun or stopped to fail
 
 	epochPlusOne atomic.Int64 // the epoch numbers the leaders' terms; 1 is added so that 0 can mean that this replica does not lead
 }
@@ -71,7 +72,8 @@ func newController(settings *commandLine, cluster *rest.Config, log *slog.Logger
 	}
 
 	p := &controller{
-		settings: settings, log: log, reader: reader,
+		urlChanged: make(chan struct{}, 1),
+		settings:   settings, log: log, reader: reader,
 		configMaps: core.ConfigMaps(settings.Namespace),
 		registry:   prometheus.NewRegistry(), records: &records{queries: queries},
 	}

@@ -105,6 +105,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 			return nil
 		case r := <-reports:
 			received = append(received, r)
+		case <-p.urlChanged:
 		case now := <-check.C:
 			if now.Before(notBefore) {
 				continue
@@ -131,6 +132,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 
 // writeOnce makes one attempt to write the ConfigMap, and records the result in metrics and Events.
 func (p *controller) writeOnce(ctx context.Context, writer *wanip.Writer, reports []wanip.Report) error {
+	writer.SetWarnings(p.warnings(writer.State())...)
 	changes, err := writer.Write(ctx, reports...)
 	p.metrics.wrote(err)
 	for _, c := range changes {

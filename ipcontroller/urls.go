@@ -57,11 +57,30 @@ func (p *controller) urlChecked(secret string, previous, current updateurl.Statu
 	if current == previous {
 		return
 	}
+	if isFailure || previous.State.IsFailure() {
+		select {
+		case p.urlChanged <- struct{}{}:
+		default:
+		}
+	}
 	log := p.log.Info
 	if isFailure {
 		log = p.log.Warn
 	}
 	log("update URL", "secret", secret, "state", current.State, "detail", current.Detail)
+}
+
+// warnings returns what the readers of the ConfigMap tell their users, who may see neither the metrics nor the Events of ipcontroller.
+func (p *controller) warnings(last wanip.State) (lines []string) {
+	if last.BehindCGNAT {
+		lines = append(lines, "the site is behind carrier-grade NAT, so clients on the Internet cannot reach its IPv4 address")
+	}
+	for _, c := range p.callers {
+		if s := c.Status(); s.State.IsFailure() {
+			lines = append(lines, "the update URL in Secret "+c.Secret()+" fails: "+s.Detail)
+		}
+	}
+	return lines
 }
 
 // urls returns what the page shows of the update URLs.

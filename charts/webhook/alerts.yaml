@@ -1,4 +1,5 @@
 # Alerts for the webhook, as a template. They use only series from this release's namespace, and have runbooks in docs/runbooks.
+# $kinds stands for the kinds of problems that files/problems.yaml has for the alert.
 {{- $of := printf "namespace=%q" .Release.Namespace }}
 {{- /* A standby also reads the zones, which must not hide that the leader's external-dns has stopped. */}}
 {{- $listed := printf `spokedns_last_success_timestamp_seconds{operation="list", %s} unless ignoring (operation) spokedns_webhook_leader{%s} == 0` $of $of }}
@@ -9,7 +10,7 @@ alerts:
     severity: critical
     summary: external-dns sends no requests, no zone can be read, or no webhook leads. Existing records are kept.
   - alert: SpokednsViewStopped
-    expr: 'max by (view, problem) (spokedns_problems{problem=~"ZoneUnreadable|ChangesFail|ObjectsUnreadable|SynchronizationFails", {{ $of }}}) > 0'
+    expr: 'max by (view, problem) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
     for: 5m
     severity: critical
     summary: 'Changes are not published{{ "{{ with $labels.view }}" }} in view {{ "{{ $labels.view }}{{ end }}" }} ({{ "{{ $labels.problem }}" }}). Existing records are kept.'
@@ -29,22 +30,22 @@ alerts:
     severity: warning
     summary: 'View {{ "{{ $labels.view }}" }} works without server {{ "{{ $labels.server }}" }}, which is down or returns old records.'
   - alert: SpokednsDeletionsRefused
-    expr: 'max by (view, zone) (spokedns_problems{problem="DeletionsRefused", {{ $of }}}) > 0'
+    expr: 'max by (view, zone) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
     for: 0m
     severity: critical
     summary: 'external-dns requested too many deletions in zone {{ "{{ $labels.zone }}" }} at once. They are blocked.'
   - alert: SpokednsThrottled
-    expr: 'max by (view, backend) (spokedns_problems{problem="Throttled", {{ $of }}}) > 0'
+    expr: 'max by (view, backend) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
     for: 10m
     severity: warning
     summary: 'The DNS service of view {{ "{{ $labels.view }}" }} rejects requests because there are too many.'
   - alert: SpokednsDenied
-    expr: 'max by (view, backend) (spokedns_problems{problem="AccessDenied", {{ $of }}}) > 0'
+    expr: 'max by (view, backend) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
     for: 5m
     severity: critical
     summary: 'The credentials of view {{ "{{ $labels.view }}" }} are wrong or expired, or lack a permission.'
   - alert: SpokednsChangesRepeat
-    expr: 'max by (view, zone) (spokedns_problems{problem="ChangesRepeat", {{ $of }}}) > 0'
+    expr: 'max by (view, zone) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
     for: 0m
     severity: warning
     summary: 'The webhook repeats a change in zone {{ "{{ $labels.zone }}" }}, which another program or the server undoes.'
@@ -63,6 +64,11 @@ alerts:
     for: 30m
     severity: warning
     summary: 'Owner {{ "{{ $labels.owner }}" }} has been silent for a day, and still has {{ "{{ $value }}" }} names in zone {{ "{{ $labels.zone }}" }} of view {{ "{{ $labels.view }}" }}. Whoever gets their addresses next can answer for them.'
+  - alert: SpokednsClusterLost
+    expr: 'max by (view, zone) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
+    for: 5m
+    severity: warning
+    summary: 'Shared names in zone {{ "{{ $labels.zone }}" }} have lost the addresses of another cluster, and may have no reserve left.'
   - alert: SpokednsNamesFailing
     expr: 'max by (view) (spokedns_names_failing{ {{- $of -}} }) > 0'
     for: 10m
@@ -101,7 +107,7 @@ alerts:
     severity: warning
     summary: Some names get the site's new address only with the next synchronization of external-dns.
   - alert: SpokednsFailoverFails
-    expr: 'max by (result) (label_replace(spokedns_problems{problem=~"FailoverFailed|FailoverPutOff", {{ $of }}}, "result", "$1", "kind", "(.*)")) > 0'
+    expr: 'max by (result) (label_replace(spokedns_problems{problem=~"$kinds", {{ $of }}}, "result", "$1", "kind", "(.*)")) > 0'
     for: 0m
     severity: warning
     summary: 'Names did not get the site''s new address at once ({{ "{{ $labels.result }}" }}). The next synchronization of external-dns updates them.'

@@ -48,6 +48,7 @@ func alertCases(chart string) []alertCase {
 			{"SpokednsChangesRepeat", `spokedns_problems{problem="ChangesRepeat", view="v", zone="z", %s}`, "1x120", "0x120"},
 			{"SpokednsNamesWait", `spokedns_decisions{view="v", action="hold", %s}`, "3x120", "0x120"},
 			{"SpokednsOwnerSilent", `spokedns_silent_owner_names{view="v", zone="z", owner="spoke-2", %s}`, "2x120", "0x120"},
+			{"SpokednsClusterLost", `spokedns_problems{problem="ClusterLost", view="v", zone="z", %s}`, "1x120", "0x120"},
 			{"SpokednsNamesLeftAlone", `spokedns_names_left_alone{view="v", reason="without owner", %s}`, "2x120", "0x120"},
 			{"SpokednsNamesFailing", `spokedns_names_failing{view="v", %s}`, "2x120", "0x120"},
 			{"SpokednsEndpointsRefused", `spokedns_endpoints_refused{view="v", reason="invalid", %s}`, "3x120", "0x120"},

@@ -179,6 +179,12 @@ func TestMissingAndRefusedURLIsReportedUntilItsSecretIsRight(t *testing.T) {
 	h.putSecret("duckdns", secret)
 	h.awaitPage(a, "KO (the token or the domain is wrong)", 1)
 	alerttest.Watch(t, "ipcontroller", "SpokednsWANUpdateURLFails", a.URL).Fires()
+	h.until("the warning for the webhook", func() error {
+		if warnings := h.state().Warnings; !strings.Contains(warnings, "Secret duckdns fails") || !strings.Contains(warnings, "KO") {
+			return errorText("is " + warnings)
+		}
+		return nil
+	})
 	h.site.Set(second)
 	h.awaitPublished(second)
 
@@ -186,6 +192,9 @@ func TestMissingAndRefusedURLIsReportedUntilItsSecretIsRight(t *testing.T) {
 	h.putSecret("duckdns", secret)
 	h.awaitPage(a, "called for "+second.String(), 1)
 	alerttest.Watch(t, "ipcontroller", "SpokednsWANUpdateURLFails", a.URL).Silent()
+	if warnings := h.state().Warnings; warnings != "" {
+		t.Errorf("the webhook still reads %q", warnings)
+	}
 	h.checkSent(s, duckDNS, first, second)
 	h.checkOnlyPublished(wanip.IPv4, first, second)
 	h.checkNoCredentials(a)

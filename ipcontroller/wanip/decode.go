@@ -38,6 +38,7 @@ func decode(cm *corev1.ConfigMap) (s State, err error) {
 
 	s.Holder = cm.Annotations[annotationHolder]
 	s.Node = cm.Annotations[annotationNode]
+	s.Warnings = cm.Annotations[annotationWarnings]
 	s.BehindCGNAT = cm.Annotations[annotationCGNAT] == "true"
 	if s.Epoch, err = parseCount(cm.Annotations, annotationEpoch); err != nil {
 		return s, err

@@ -24,6 +24,8 @@ const (
 	annotationEpoch  = "wan.spokedns.io/epoch"
 	annotationCGNAT  = "wan.spokedns.io/behind-cgnat" // "true", or absent
 	annotationSum    = "wan.spokedns.io/sha256"       // covers all other annotations and all keys below
+	// annotationWarnings is the exception, because readers of the same schema that do not know it must get the same checksum.
+	annotationWarnings = "wan.spokedns.io/warnings"
 )
 
 // Keys of the ConfigMap. The key of an address is "ipv4" or "ipv6". The family's other keys add a suffix, as in "ipv4_status".
@@ -57,7 +59,7 @@ func keys() []string {
 	return out
 }
 
-// annotations returns all annotations that the ipcontroller writes, except the checksum.
+// annotations returns the annotations that the checksum covers.
 func annotations() []string {
 	return []string{annotationSchema, annotationHolder, annotationNode, annotationEpoch, annotationCGNAT}
 }
@@ -108,14 +110,14 @@ func encodeInto(cm *corev1.ConfigMap, s State) error {
 
 	annotationValues := map[string]string{
 		annotationSchema: Schema, annotationHolder: s.Holder, annotationNode: s.Node,
-		annotationEpoch: strconv.FormatInt(s.Epoch, 10),
+		annotationEpoch: strconv.FormatInt(s.Epoch, 10), annotationWarnings: s.Warnings,
 	}
 	if s.BehindCGNAT {
 		annotationValues[annotationCGNAT] = "true"
 	}
 
 	cm.Data = overwrite(cm.Data, data, keys())
-	cm.Annotations = overwrite(cm.Annotations, annotationValues, annotations())
+	cm.Annotations = overwrite(cm.Annotations, annotationValues, append(annotations(), annotationWarnings))
 	cm.Annotations[annotationSum] = checksum(cm)
 	return nil
 }

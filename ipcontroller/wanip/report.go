@@ -162,5 +162,8 @@ func Due(stored, next State) string {
 	if stored.BehindCGNAT != next.BehindCGNAT {
 		return "cgnat"
 	}
+	if stored.Warnings != next.Warnings {
+		return "warnings"
+	}
 	return ""
 }

@@ -80,6 +80,8 @@ type State struct {
 	History    []Change // oldest first, at most HistoryLength
 	// BehindCGNAT reports that the router's external address is not the one that servers on the Internet see.
 	BehindCGNAT bool
+	// Warnings has a line for each problem that leaves the addresses valid, such as an update URL that fails.
+	Warnings string
 	Leader
 }
 

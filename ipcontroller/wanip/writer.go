@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -51,6 +52,7 @@ type Writer struct {
 	fenced       error              // a *FencedError once another leader has written
 	findings     map[Family]Finding // latest detected state of each managed address family
 	cgnat        bool
+	warnings     string
 	known        State     // last State read or written; an invalid family keeps its last valid Finding
 	previous     *State    // State of the previous leader; nil if it has not been read yet
 	returnedUpTo int64     // sequence up to which changes have been returned
@@ -152,6 +154,13 @@ func (w *Writer) SetBehindCGNAT(yes bool) {
 	w.cgnat = yes
 }
 
+// SetWarnings sets State.Warnings. The next Write writes a change at once.
+func (w *Writer) SetWarnings(lines ...string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.warnings = strings.Join(lines, "\n")
+}
+
 // State returns the State that was last written or read.
 func (w *Writer) State() State {
 	w.mu.Lock()
@@ -201,6 +210,7 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	base.Sequence = max(base.Sequence, sequenceOf(cm))
 	now := time.Now()
 	next := Next(base, w.findings, w.cgnat, w.config.Leader, now)
+	next.Warnings = w.warnings
 	why := Due(stored, next)
 	if why == repair && now.Sub(w.repairedAt) < repairPause {
 		// It is too early for another repair. But a real change is written at once, so compare with the last valid State instead.

@@ -129,6 +129,30 @@ func TestOnlyHeartbeatsAreWrittenWhileNothingChanges(t *testing.T) {
 	})
 }
 
+// Readers of the same schema that do not know the warnings compute the checksum without them.
+func TestWarningsAreWrittenAtOnceOutsideTheChecksum(t *testing.T) {
+	a := newAPIServer()
+	w := claimed(t, a, 0)
+	for _, want := range []string{"a URL fails", ""} {
+		w.SetWarnings(strings.Fields(want)...)
+		write(t, w)
+		if got := storedState(t, a).Warnings; got != strings.ReplaceAll(want, " ", "\n") {
+			t.Errorf("got %q, want the lines of %q", got, want)
+		}
+	}
+
+	state := w.State()
+	state.Warnings = "a URL fails"
+	cm, err := wanip.Encode(state)
+	if err != nil {
+		t.Fatal(err)
+	}
+	delete(cm.Annotations, "wan.spokedns.io/warnings")
+	if _, err := wanip.Decode(cm); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestNoReportRemovesAnAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()

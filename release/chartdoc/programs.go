@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/source"
 	"github.com/spokedns/spokedns/internal/startup"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // Permissions are the RBAC rules that corednsconfig needs for the DNS of its own cluster.
@@ -155,6 +156,9 @@ func FromPrograms(ctx context.Context, root string) (map[string]string, error) {
 	if files[filepath.Join(root, "charts", "webhook", "files", "startup.yaml")], err = startupTable(); err != nil {
 		return nil, err
 	}
+	if files[filepath.Join(root, "charts", "webhook", "files", "problems.yaml")], err = problemsTable(); err != nil {
+		return nil, err
+	}
 	zones, err := Zones(ctx, root)
 	maps.Copy(files, zones)
 	return files, err
@@ -174,4 +178,16 @@ func sourcesTable() (string, error) {
 func startupTable() (string, error) {
 	text, err := yaml.Marshal(startup.All())
 	return "# The settings that need a new pod. \"make generate\" writes this file from internal/startup.\n" + string(text), err
+}
+
+// problemsTable returns the kinds of problems that each alert selects, as YAML.
+func problemsTable() (string, error) {
+	byAlert := map[string]string{}
+	for _, kind := range problem.Kinds() {
+		if alert := kind.Definition().Alert; alert != "" {
+			byAlert[alert] = strings.TrimPrefix(byAlert[alert]+"|"+string(kind), "|")
+		}
+	}
+	text, err := yaml.Marshal(byAlert)
+	return "# The kinds of problems of each alert. \"make generate\" writes this file from webhook/view/problem.\n" + string(text), err
 }

@@ -107,6 +107,19 @@ func (s *Settings) UseManifests(objects *manifest.Objects) {
 
 // Start starts a dry run of a configuration, and waits until it has read all objects.
 func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) {
+	started, err := s.open(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	if err := started.start(); err != nil {
+		started.Stop()
+		return nil, err
+	}
+	return started, nil
+}
+
+// open returns a dry run whose webhook has begun to read the objects. It has no external-dns yet.
+func (s *Settings) open(ctx context.Context, f *config.File) (*Session, error) {
 	given := f
 	f = s.Effective(f)
 	ctx, cancel := context.WithCancel(ctx)
@@ -122,22 +135,18 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) 
 
 	ownerKnown := s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID
 	started := &Session{Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel, ownerKnown: ownerKnown}
-	if err := started.start(f); err != nil {
+	if err := started.Use(ctx, f, reopenBackends); err != nil {
 		started.Stop()
 		return nil, err
 	}
+	go func() { _ = started.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	return started, nil
 }
 
-func (s *Session) start(f *config.File) error {
-	if err := s.Use(s.ctx, f, reopenBackends); err != nil {
-		return err
-	}
-	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
-
+func (s *Session) start() error {
 	// Usually external-dns starts after the webhook has read all objects, because their kinds determine its sources. If the sources are
 	// configured, both can read a real cluster at the same time.
-	canStartEarly := s.settings.Manifests == nil && len(f.Filters.Sources) > 0
+	canStartEarly := s.settings.Manifests == nil && len(s.Configuration().Filters.Sources) > 0
 	earlyStart := make(chan error, 1)
 	if canStartEarly {
 		go func() { earlyStart <- s.UpdateExternalDNS() }()

@@ -1,24 +1,39 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
+const (
+	// usualSilence is how long external-dns may always pause. It is a little more than its default --interval.
+	usualSilence = 75 * time.Second
+	// maxSilence is how long it may pause while its interval is unknown, as in the chart's alert.
+	maxSilence = 5 * time.Minute
+	// minEventInterval is a little less than the default --min-event-sync-interval of external-dns.
+	minEventInterval = 4 * time.Second
+)
+
 // activity notices whether external-dns runs. One of its requests can stay open for minutes.
 type activity struct {
+	objectChanges func() uint64 // nil if objects are not watched
+
 	mu           sync.Mutex
 	startedAt    time.Time // zero unless external-dns is expected to send requests
 	openRequests int
-	last         time.Time     // when a request last began or ended
-	lastPause    time.Duration // before the last synchronization; 0 until the second one
+	last         time.Time // when a request last began or ended
+
+	synchronizations int
+	lastBegan        time.Time     // when the last synchronization began
+	lastChanges      uint64        // objectChanges at that time
+	interval         time.Duration // the last pause that no change of an object has cut short; 0 while there was none
 }
 
 // observe returns a handler that counts the requests of external-dns.
@@ -36,10 +51,26 @@ func (a *activity) observe(protocol http.Handler) http.Handler {
 func (a *activity) begin(isSynchronization bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if isSynchronization && !a.last.IsZero() {
-		a.lastPause = max(time.Since(a.last), time.Nanosecond)
+	if isSynchronization {
+		a.measureInterval(time.Now())
 	}
 	a.openRequests, a.last = a.openRequests+1, time.Now()
+}
+
+// measureInterval notes the pause before a synchronization that begins now. With --events, external-dns also synchronizes after each
+// change of an object, and once soon after its start. Such a pause says nothing about its --interval, unless it is longer.
+func (a *activity) measureInterval(now time.Time) {
+	var changes uint64
+	if a.objectChanges != nil {
+		changes = a.objectChanges()
+	}
+	a.synchronizations++
+	pause := max(now.Sub(a.last), time.Nanosecond)
+	isRegular := a.synchronizations > 2 && (changes == a.lastChanges || now.Sub(a.lastBegan) < minEventInterval)
+	if isRegular || a.synchronizations > 1 && pause > cmp.Or(a.interval, maxSilence/2) {
+		a.interval = pause
+	}
+	a.lastBegan, a.lastChanges = now, changes
 }
 
 func (a *activity) end() {
@@ -55,23 +86,16 @@ func (a *activity) lastChange() time.Time {
 	return a.last
 }
 
-// lastRequest returns when external-dns was last connected, which is now while a request is open.
-func (a *activity) lastRequest(now time.Time) time.Time {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.openRequests > 0 {
-		return now
-	}
-	return a.last
-}
+// hasRequests reports whether external-dns has ever sent a request.
+func (a *activity) hasRequests() bool { return !a.lastChange().IsZero() }
 
-// problems returns a problem if external-dns pauses much longer than it has before.
+// problems returns a problem if external-dns pauses much longer than its interval.
 func (a *activity) problems(now time.Time) []problem.Problem {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	limit := diagnosis.MaxSilence
-	if a.lastPause > 0 {
-		limit = max(diagnosis.UsualSilence, 2*a.lastPause)
+	limit := maxSilence
+	if a.interval > 0 {
+		limit = max(usualSilence, 2*a.interval)
 	}
 	since := a.startedAt
 	if a.last.After(since) {

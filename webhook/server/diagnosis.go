@@ -3,13 +3,14 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
-	"github.com/spokedns/spokedns/webhook/status"
 )
 
 // withDiagnosis returns a handler for the pages, and for the webhook's report about its own state, which the command doctor reads.
@@ -19,39 +20,81 @@ func (s *Server) withDiagnosis(pages http.Handler) http.Handler {
 	mux.HandleFunc("GET "+diagnosis.Path, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		report := s.diagnose(r.Context(), s.activity.lastRequest(time.Now()))
-		_ = json.NewEncoder(w).Encode(report) // fails only if the client has disconnected
+		_ = json.NewEncoder(w).Encode(s.Diagnose(r.Context())) // fails only if the client has disconnected
 	})
 	return mux
 }
 
-// diagnose judges the current state. lastRequest is when external-dns was last connected.
-func (s *Server) diagnose(ctx context.Context, lastRequest time.Time) diagnosis.Report {
-	state := &diagnosis.State{LastRequest: lastRequest, LastListing: s.metrics.LastListing(), Now: time.Now(), LogCommand: logCommand()}
+// Diagnose judges the current state.
+func (s *Server) Diagnose(ctx context.Context) diagnosis.Report { return diagnosis.Judge(s.State(ctx)) }
+
+// State returns what the webhook knows now.
+func (s *Server) State(ctx context.Context) *diagnosis.State {
+	state := &diagnosis.State{
+		Now: time.Now(), HasRequests: s.activity.hasRequests(), LastListing: s.metrics.LastListing(), LogCommand: logCommand(),
+	}
 	if _, err := s.Ready(ctx); err != nil {
 		state.NotReady = err.Error()
 	}
 	source := s.PageSource()
 	if source == nil {
 		state.Health.Problems = s.Problems()
-		return diagnosis.Judge(state)
+		return state
 	}
 
-	p := s.Judge()
-	state.DryRun = s.Configuration().DryRun
+	judge := s.Judge()
 	state.HasNewSite = s.sites.anyNew(func(site wanip.Snapshot) bool { return site.IsStarting || site.IPv4.Kind == wanip.Known })
-	state.Health = source.Health()
-	state.Zones = p.ZoneHealth()
-	for _, reported := range diagnosis.ReportedStates() {
-		listing := p.Names(status.Query{State: reported})
-		state.Counts = listing.All // counts the names of all states, so it is the same in each listing
-		state.Examples = append(state.Examples, listing.Names...)
+	state.Health, state.Config, state.Manages = source.Health(), s.Configuration(), s.manages()
+	state.Knowledge, state.Rows, state.Examiner = judge.Knowledge(), judge.Rows(), judge.Examiner(nil)
+	if s.watcher != nil && (s.copies == nil || s.copies.OfCluster) && state.Health.Standby == "" {
+		state.Cluster = s.clusterState(ctx)
 	}
-	state.Doubtful = p.Doubtful(diagnosis.MaxDoubtful)
-	if s.watcher != nil {
-		state.Misspelled = diagnosis.MisspelledZones(p.Zones(), s.Configuration().Policy().RequestedHosts(s.watcher.Snapshot()))
+	return state
+}
+
+func (s *Server) clusterState(ctx context.Context) *diagnosis.Cluster {
+	const requestTimeout = 3 * time.Second // the report is also needed while the API server does not respond
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	c := &diagnosis.Cluster{Resources: s.watcher.Status(), Addresses: map[string][]string{}}
+	c.ID, c.IDError = s.ClusterID(ctx)
+	_, c.LeaseError = s.storedState(ctx)
+	for name := range s.Configuration().Targets {
+		if addresses, areCurrent := s.targetAddresses(name); areCurrent {
+			c.Addresses[name] = addresses
+		}
 	}
-	return diagnosis.Judge(state)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.zoneSource != nil {
+		c.ZoneObjects, _ = s.zoneSource.Objects() // an error is a problem
+	}
+	return c
+}
+
+// targetAddresses returns the addresses or ranges of a target. If they are not current, the webhook has a problem, or has just started.
+func (s *Server) targetAddresses(name string) (addresses []string, areCurrent bool) {
+	if s.objectTargets.Has(name) {
+		current := s.objectTargets.Addresses(name)
+		return current.Values, current.Problem == "" && len(current.Values) > 0
+	}
+	t, _, site, isSite := s.sites.lookUp(name)
+	if !isSite {
+		target := s.Configuration().Targets[name]
+		translated := slices.DeleteFunc(slices.Sorted(maps.Values(target.NAT)), func(to string) bool { return to == "" })
+		return slices.Concat(target.Static, slices.Compact(translated)), true
+	}
+	for _, family := range wanip.Families() {
+		switch r := site.Of(family); {
+		case !t.uses(family) || r.Kind == wanip.Absent:
+		case r.Kind != wanip.Known:
+			return nil, false
+		default:
+			addresses = append(addresses, r.Addr.String())
+		}
+	}
+	return addresses, true
 }
 
 // logCommand returns the command that prints the log of the external-dns in this pod, or "".

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 )
 
@@ -32,6 +31,3 @@ func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (
 	}
 	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
 }
-
-// Diagnose returns what doctor gets from a Server of StartOn, while external-dns is connected.
-func (s *Server) Diagnose(ctx context.Context) diagnosis.Report { return s.diagnose(ctx, time.Now()) }

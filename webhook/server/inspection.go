@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,42 +13,8 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
-	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 )
-
-// TargetAddresses returns the current addresses or ranges of a target, and why some are unknown or may be outdated.
-func (s *Server) TargetAddresses(name string) (addresses []string, problem string) {
-	if s.objectTargets.Has(name) {
-		current := s.objectTargets.Addresses(name)
-		return current.Values, current.Problem
-	}
-	t, _, site, isSite := s.sites.lookUp(name)
-	if !isSite {
-		target := s.Configuration().Targets[name]
-		translated := slices.DeleteFunc(slices.Sorted(maps.Values(target.NAT)), func(to string) bool { return to == "" })
-		return slices.Concat(target.Static, slices.Compact(translated)), ""
-	}
-
-	var readings []wanip.Reading
-	if t.v4 {
-		readings = append(readings, site.IPv4)
-	}
-	if t.v6 {
-		readings = append(readings, site.IPv6)
-	}
-	for _, r := range readings {
-		switch r.Kind {
-		case wanip.Absent:
-			continue
-		case wanip.Known:
-			addresses = append(addresses, r.Addr.String())
-		default:
-			problem = cmp.Or(problem, r.Why)
-		}
-	}
-	return addresses, problem
-}
 
 // AwaitSites waits until the address of each site is known, the first attempt to get it has failed, or ctx ends.
 func (s *Server) AwaitSites(ctx context.Context) {
@@ -71,47 +35,30 @@ func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 	return find()
 }
 
-// ZoneObjects returns the DNSZones that have been read. FoundZones reports errors.
-func (s *Server) ZoneObjects() (objects []zonesource.Object) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.zoneSource != nil {
-		objects, _ = s.zoneSource.Objects()
-	}
-	return objects
-}
-
-// ReadEdits reads what the running webhook has stored about earlier configurations. It does nothing if there is no Lease.
-func (s *Server) ReadEdits(ctx context.Context) error {
+// storedState reads the state in the webhook's Lease, if it has one.
+func (s *Server) storedState(ctx context.Context) (stored savedState, _ error) {
 	settings := s.Configuration().Server
 	name := cmp.Or(settings.StateLease, settings.Lease)
 	if name == "" {
-		return nil
+		return stored, nil
 	}
-
 	leases, err := leasesIn(s.cluster)
 	if err != nil {
-		return err
+		return stored, err
 	}
-	lease := &statelease.Lease{Leases: leases, Name: name}
-	text, err := lease.Read(ctx)
+	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
 	if err != nil || text == "" {
-		return err
+		return stored, err
 	}
-
-	var stored savedState
-	if err := json.Unmarshal([]byte(text), &stored); err != nil {
-		return err
-	}
-	s.resume(savedState{Edits: stored.Edits})
-	return nil
+	err = json.Unmarshal([]byte(text), &stored)
+	return stored, err
 }
 
-// UnmatchedValues returns values in the configuration that select no object: those that an edit of a rule has introduced (dangling), and
-// those that are probably misspelled.
-func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
-	claims := s.watcher.Snapshot()
-	return s.Current().Provider().DanglingEdits(claims), s.Configuration().Policy().Misspelled(claims)
+// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations. Its diagnosis reports an error.
+func (s *Server) ReadEdits(ctx context.Context) {
+	if stored, err := s.storedState(ctx); err == nil {
+		s.resume(savedState{Edits: stored.Edits})
+	}
 }
 
 // LeaderAddress returns the address of the running leader's web pages, from its Lease.

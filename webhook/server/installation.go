@@ -29,12 +29,20 @@ func MetadataKeys(f *config.File) finding.Keys {
 	return keys
 }
 
+// manages implements Manages of view.Config.
+func (s *Server) manages() func(host, recordType string) bool {
+	if s.invocation.OfExternalDNS == nil {
+		return nil
+	}
+	return s.invocation.OfExternalDNS.ManagesRecord
+}
+
 // Judge returns what describes the names of the current configuration, or nil before the first one.
 func (s *Server) Judge() *status.Judge { return s.judge.Load() }
 
 // useJudge describes the names of a new Provider from now on.
 func (s *Server) useJudge(p *view.Provider, f *config.File) {
-	in := finding.Installation{Keys: MetadataKeys(f), ReadsListenerSets: f.Filters.ListenerSets}
+	in := finding.Installation{Keys: MetadataKeys(f), ReadsListenerSets: f.Filters.ListenerSets, Flags: s.invocation.OfExternalDNS}
 	if w := s.watcher; w != nil {
 		in.IngressClasses = w.IngressClasses
 		in.Attachment = func(route claim.Ref, host string) finding.Attachment {

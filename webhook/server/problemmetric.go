@@ -35,7 +35,7 @@ func (m *problemMetric) Collect(to chan<- prometheus.Metric) {
 	}
 	sent := map[problem.Problem]bool{}
 	for _, p := range m.problems() {
-		if p.Message = ""; !sent[p] {
+		if p.Message, p.Fix, p.Cause = "", "", ""; !sent[p] {
 			sent[p] = true
 			to <- prometheus.MustNewConstMetric(m.desc, prometheus.GaugeValue, 1,
 				string(p.Kind), p.View, backends[p.View], p.Zone, p.Operation, p.Failure)

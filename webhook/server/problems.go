@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -26,9 +27,8 @@ func (s *Server) allProblems() []problem.Problem {
 	}
 
 	outdatedTargets, _ := s.objectTargets.Status() // an object that is still being read is no problem
-	all = slices.Concat(all, s.sites.problems(), s.certificates.problems(time.Now()),
-		problemsOf(problem.TargetAddressUnknown, outdatedTargets...), problemsOf(problem.HealthCheckFails, s.targets.Notes()...),
-		problemsOf(problem.EndpointsUnknown, s.endpointsUnknown()))
+	all = slices.Concat(all, s.sites.problems(), s.certificates.problems(time.Now()), outdatedTargets,
+		problemsOf(problem.HealthCheckFails, s.targets.Notes()...), problemsOf(problem.EndpointsUnknown, s.endpointsUnknown()))
 	if reloader := s.reloader.Load(); reloader != nil {
 		if err := reloader.Err(); err != nil {
 			all = append(all, problemsOf(problem.ConfigurationRefused, "the webhook still uses its previous configuration: "+err.Error())...)
@@ -55,14 +55,23 @@ func (s *Server) objectProblems() (all []problem.Problem) {
 	}
 	for _, status := range s.watcher.Status() {
 		_, wasRead := s.readResources.Load(status.Resource)
-		switch isNeeded := wasRead || slices.Contains(f.Filters.Sources, claim.Source(status.Kind)); {
+		source := claim.Source(status.Kind)
+		switch isSource := slices.Contains(f.Filters.Sources, source); {
 		case status.State == watch.Synced:
 			s.readResources.Store(status.Resource, nil)
 		case status.State == watch.Unreachable:
 			return problemsOf(problem.ObjectsUnreadable, "nothing is changed, because the API server cannot be read: "+status.Reason)
-		case status.State == watch.Forbidden && isNeeded:
-			message := fmt.Sprintf("changes of %s are not published, because a permission is missing: %s", status.Resource, status.Reason)
-			all = append(all, problemsOf(problem.ObjectsUnreadable, message)...)
+		case status.State == watch.Forbidden && (wasRead || isSource):
+			all = append(all, problem.Problem{
+				Kind:    problem.ObjectsUnreadable,
+				Message: fmt.Sprintf("changes of %s are not published, because a permission is missing: %s", status.Resource, status.Reason),
+				Fix:     "allow the webhook to get, list and watch " + status.Resource + ". " + diagnosis.RestoreRoles,
+			})
+		case status.State == watch.Absent && isSource && !s.readyz.synchronized.Load():
+			all = append(all, problem.Problem{
+				Kind: problem.ObjectsUnreadable, Message: "the cluster has no CRD for " + status.Resource + ", so external-dns exits",
+				Fix: "install the CRD (docs/install.md#crds), or remove the source " + source,
+			})
 		}
 	}
 	return all

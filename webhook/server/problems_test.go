@@ -27,7 +27,7 @@ func TestExternalDNSIsSilentIfItPausesLongerThanUsual(t *testing.T) {
 					t.Error("an open request counts as silence")
 				}
 			}))
-			for range 2 {
+			for range 3 {
 				time.Sleep(c.interval)
 				protocol.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/records", nil))
 			}
@@ -36,6 +36,23 @@ func TestExternalDNSIsSilentIfItPausesLongerThanUsual(t *testing.T) {
 			}
 		})
 	}
+}
+
+// With --events, the pauses are shorter than the interval while objects change, and once after the start.
+func TestEarlySynchronizationsDoNotShortenTheInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var changes uint64
+		a := activity{objectChanges: func() uint64 { return changes }}
+		protocol := a.observe(http.NotFoundHandler())
+		for i := range 10 {
+			protocol.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/records", nil))
+			if a.problems(time.Now().Add(3*time.Minute)) != nil || a.problems(time.Now().Add(6*time.Minute)) == nil {
+				t.Errorf("after %d synchronizations, the silence must begin after five minutes", i+1)
+			}
+			time.Sleep(5 * time.Second)
+			changes += uint64(min(i, 1))
+		}
+	})
 }
 
 func TestAStandbyOnlyHasItsOwnProblems(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // viewsHeader is a header of the response of /readyz. It has the state of each view, and of each failing zone, as a URL's query.
@@ -30,9 +32,9 @@ func (s *Server) readable() map[string]bool {
 		return nil
 	}
 	readable := p.Readable()
-	for _, z := range p.ZoneHealth() {
-		if z.Since != "" {
-			readable[zoneKey(z.View, z.Zone)] = false
+	for _, found := range p.Problems() {
+		if found.Operation == problem.List {
+			readable[zoneKey(found.View, found.Zone)] = false
 		}
 	}
 	return readable

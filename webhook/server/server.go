@@ -141,6 +141,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	watched.Client, watched.Logger = api, log
 	var err error
 	s.watcher, err = watch.New(watched)
+	s.activity.objectChanges = s.watcher.Events
 	return s, err
 }
 
@@ -301,7 +302,7 @@ func (s *Server) newProvider(
 		Metrics:        s.metrics,
 		Places:         map[string]string{},
 		OtherSources:   !f.WatchesAllSources(),
-		Manages:        s.invocation.Manages,
+		Manages:        s.manages(),
 	}
 	for i, v := range f.Views {
 		c.Places[v.Name] = v.Backend.Place()

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -345,6 +346,9 @@ func (s *sites) problems() (all []problem.Problem) {
 				all = append(all, siteProblems(target, family, snapshot)...)
 			}
 		}
+		for warning := range strings.Lines(snapshot.State.Warnings) {
+			all = append(all, problemsOf(problem.SiteWarning, "ipcontroller reports: "+strings.TrimSpace(warning))...)
+		}
 	}
 	return all
 }
@@ -354,7 +358,7 @@ func siteProblems(target string, family wanip.Family, snapshot wanip.Snapshot) [
 	hasIPController := snapshot.State.Of(wanip.IPv4).Addr.IsValid()
 	switch r := snapshot.Of(family); {
 	case r.Kind != wanip.Known && r.Kind != wanip.Absent:
-		return problemsOf(problem.SiteAddressUnknown, address+" is unknown: "+r.Why)
+		return []problem.Problem{{Kind: problem.SiteAddressUnknown, Message: address + " is unknown: " + r.Why, Cause: r.Why}}
 	case r.Kind == wanip.Known && r.Origin == wanip.FromFallback && hasIPController:
 		return problemsOf(problem.SiteAddressFallback, "the webhook detects "+address+" itself. Check whether its ipcontroller runs")
 	}

@@ -30,7 +30,7 @@ func (j *Judge) knowledge() *knowledge {
 	return &knowledge{k, finding.NewExaminer(j.installation, k.Rules, nil, k.Facts)}
 }
 
-// Examiner returns an examiner of all current objects. flags is nil if those of external-dns are unknown.
+// Examiner returns an examiner of all current objects. If flags is nil, it uses those of the installation.
 func (j *Judge) Examiner(flags finding.Flags) *finding.Examiner {
 	return finding.NewExaminer(j.installation, j.Policy(), flags, j.Objects())
 }

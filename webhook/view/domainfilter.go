@@ -79,6 +79,5 @@ func zonelessProblems(lister *zones.Lister) []problem.Problem {
 	if lister.Last() == nil || len(lister.Zoning().Of) > 0 || !slices.ContainsFunc(lister.Views.All, searches) { // Last is nil until a listing
 		return nil
 	}
-	const message = "no view has found a zone, so nothing is published: correct the domainFilter or the backend"
-	return []problem.Problem{{Kind: problem.NoZone, Message: message}}
+	return []problem.Problem{{Kind: problem.NoZone, Message: "no view has found a zone, so nothing is published: " + problem.FixForMissingZone}}
 }

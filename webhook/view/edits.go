@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
@@ -71,11 +70,6 @@ func (p *Provider) FollowEdits(ofLeader Edits) {
 	p.ruleEdits.set(ofLeader.Rules, dangling)
 }
 
-// DanglingEdits finds the edits that are dangling now. It does not rely on the last synchronization, which may have had other rules.
-func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
-	return p.facts.of(claims, nil).Dangling
-}
-
 // editMonitor compares the rules of one configuration with the earlier ones.
 type editMonitor struct {
 	rules     *policy.Policy
@@ -135,7 +129,7 @@ func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, sna
 func (m *editMonitor) problems() (all []problem.Problem) {
 	_, dangling := m.earlier.get()
 	for _, d := range dangling {
-		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: d.String()})
+		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: d.String(), Cause: d.Problem()})
 	}
 	return slices.Compact(all)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -82,30 +81,6 @@ func backendHealth(lister *zones.Lister) (all []BackendHealth) {
 		}
 		all = append(all, b)
 	}
-	return all
-}
-
-// ZoneHealth is the state of a zone in a view.
-type ZoneHealth struct {
-	View, Zone   string
-	Waits        string // why it is not used now
-	Since, Error string // since when it cannot be read, and why
-	Refusal      string // the backend.Kind of that error, unless it is temporary
-}
-
-// ZoneHealth returns the states of all zones, sorted.
-func (p *Provider) ZoneHealth() (all []ZoneHealth) {
-	for at, membership := range p.zones.Zoning().Of {
-		z := ZoneHealth{View: at.View.Name, Zone: at.Zone, Waits: membership.Waits}
-		z.Since, z.Error = p.zones.Trouble(at)
-		if kind := p.zones.KindOfTrouble(at); kind != backend.Temporary {
-			z.Refusal = kind.String()
-		}
-		all = append(all, z)
-	}
-	slices.SortFunc(all, func(a, b ZoneHealth) int {
-		return cmp.Or(strings.Compare(a.View, b.View), strings.Compare(a.Zone, b.Zone))
-	})
 	return all
 }
 

@@ -1,12 +1,13 @@
 package view
 
 import (
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/internal/gauge"
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -75,17 +76,16 @@ func silentOwners(snapshot *zones.Snapshot) (silent []Owner) {
 	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })
 }
 
-// silentOwnerProblems returns a problem for each zone with silent owners. All have the same message.
+// silentOwnerProblems returns a problem for each zone of each silent owner. Those of one owner have the same message.
 func silentOwnerProblems(snapshot *zones.Snapshot) (all []problem.Problem) {
-	silent, ids := silentOwners(snapshot), map[string]bool{}
-	for _, o := range silent {
-		ids[o.ID] = true
+	for _, o := range silentOwners(snapshot) {
+		all = append(all, problem.Problem{
+			Kind: problem.OwnerSilent, View: o.View, Zone: o.Zone,
+			Message: fmt.Sprintf("owner %q still has names, but has been silent for a day. Whoever gets its addresses next can answer for them", o.ID),
+			Fix:     "if its cluster was removed, use `spokedns takeover --from-owner=" + shell.Quote(o.ID) + " --delete-unrequested`",
+		})
 	}
-	message := "these owners still have names, but have been silent for a day: " + strings.Join(slices.Sorted(maps.Keys(ids)), ", ")
-	for _, o := range silent {
-		all = append(all, problem.Problem{Kind: problem.OwnerSilent, View: o.View, Zone: o.Zone, Message: message})
-	}
-	return slices.Compact(all)
+	return all
 }
 
 // countSilentOwners updates the metric of silent owners.

@@ -289,6 +289,13 @@ func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why s
 	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. %s", txt.Name, zones.OwnerIDIn(txt), why)
 }
 
+// WhyNotOwned returns why external-dns would not update a record that is not its own. txt is its ownership record, or nil.
+func WhyNotOwned(v *zones.View, txt *backend.RRset) string {
+	const isForExisting, willBeRestored = true, false
+	_, why := mismatchReason(v, txt, isForExisting, willBeRestored)
+	return why
+}
+
 // mismatchReason returns why external-dns does not update an existing record: reason is for metrics, why for users. txt is the name's
 // ownership record, or nil. It is either for the existing record, or for one of another type that a user has replaced.
 func mismatchReason(v *zones.View, txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {

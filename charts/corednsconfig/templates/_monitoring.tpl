@@ -8,6 +8,7 @@
 {{- $start := toDate "2006" "2000" }}
 {{- $interval := sub (dateModify $root.Values.serviceMonitor.interval $start | unixEpoch) (unixEpoch $start) }}
 {{- $expr := replace "$recent" (printf "%ds" (max 90 (mul $interval 3))) $alert.expr }}
+{{- $expr = replace "$kinds" (get ($root.Files.Get "files/problems.yaml" | fromYaml) $alert.alert) $expr }}
 {{- $for := $alert.for }}
 {{- if not (regexMatch "^[0-9]+m$" $for) }}
 {{- fail (printf "alerts.yaml: %s: for: %s: must be whole minutes, such as 5m" $alert.alert $for) }}

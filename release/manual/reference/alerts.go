@@ -47,6 +47,9 @@ func withPlaceholders(template string) string {
 	text := regexp.MustCompile(`(?m)^ *(\{\{.*|expr:.*(\n {6}.*)*)\n`).ReplaceAllString(template, "")
 	label := regexp.MustCompile(`\$labels\.(\w+)`)
 	return regexp.MustCompile(`\{\{ ".*?" \}\}|\{\{.*?\}\}`).ReplaceAllStringFunc(text, func(action string) string {
+		if strings.Contains(action, "{{ with ") {
+			return ""
+		}
 		if m := label.FindStringSubmatch(action); m != nil {
 			return strings.ToUpper(m[1])
 		}

@@ -1,5 +1,5 @@
-// Package reference generates the manual's lists of commands, fields of objects, and alerts. Each list is written between the lines
-// "<!-- generated: NAME -->" and "<!-- end of NAME -->" of its page.
+// Package reference generates the manual's lists of commands, fields of objects, problems and alerts. Each list is written between the
+// lines "<!-- generated: NAME -->" and "<!-- end of NAME -->" of its page.
 package reference
 
 import (
@@ -16,6 +16,7 @@ func Pages(ctx context.Context, root string) (map[string]string, error) {
 	for name, generate := range map[string]func() (map[string]string, error){
 		"reference/commands.md": func() (map[string]string, error) { return commandLists(ctx) },
 		"reference/objects.md":  func() (map[string]string, error) { return fieldLists(root) },
+		"reference/states.md":   problemLists,
 		"runbooks/README.md":    func() (map[string]string, error) { return alertLists(root) },
 	} {
 		path := filepath.Join(root, "docs", name)

@@ -82,10 +82,14 @@ func checkInstalled(ctx context.Context, f *config.File, ask leader, stdout io.W
 func problemsIn(report diagnosis.Report, f *config.File) (warnings []string, refused error) {
 	for _, c := range report.Checks {
 		i := slices.IndexFunc(f.Views, func(v config.View) bool { return v.Name == c.View })
-		if i < 0 || usesOwnServer(f.Views[i]) || f.Views[i].ZonesFrom != nil {
+		isMisspelled := c.Check == "zones" && len(c.Hosts) > 0
+		if i < 0 || !isMisspelled && (usesOwnServer(f.Views[i]) || f.Views[i].ZonesFrom != nil) {
 			continue
 		}
-		message := fmt.Sprintf("view %s, zone %s: %s", c.View, c.Zone, secret.HideInURLs(c.Message))
+		message := secret.HideInURLs(c.Message)
+		if !strings.HasPrefix(message, "view ") {
+			message = strings.TrimSuffix("view "+c.View+", zone "+c.Zone, ", zone ") + ": " + message
+		}
 		switch {
 		case c.Refusal != "":
 			cause := &backend.Error{Kind: backend.Rejected, Err: errors.New(c.Message)}
@@ -94,9 +98,9 @@ func problemsIn(report diagnosis.Report, f *config.File) (warnings []string, ref
 			}
 			advice := backendkind.Advice(f.Views[i], c.Zone, cause)
 			refused = errors.Join(refused, fmt.Errorf("%s. Fix: %s. Then run helm upgrade", message, advice))
-		case c.Status == diagnosis.Failed, c.Status == diagnosis.Warning && c.Check == "names":
+		case c.Status == diagnosis.Failed, c.Status == diagnosis.Warning && len(c.Hosts) > 0:
 			warnings = append(warnings, message)
 		}
 	}
-	return append(warnings, report.Misspelled...), refused
+	return warnings, refused
 }

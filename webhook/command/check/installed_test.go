@@ -25,6 +25,9 @@ func TestOnlyALastingRefusalFailsAnInstallation(t *testing.T) {
 	}
 	report := func(status diagnosis.Status, view, check, refusal string) *diagnosis.Report {
 		line := diagnosis.Result{Status: status, View: view, Zone: "dev.example.org", Check: check, Refusal: refusal, Message: "`spokedns x`"}
+		if check != "zone" {
+			line.Hosts = []string{"www.dev.example.org"}
+		}
 		return &diagnosis.Report{Checks: []diagnosis.Result{line}}
 	}
 	healthy, starting := report(diagnosis.Passed, "cloud", "zone", ""), &diagnosis.Report{Settling: true}
@@ -43,7 +46,7 @@ func TestOnlyALastingRefusalFailsAnInstallation(t *testing.T) {
 		"missing permission": {reports{report(diagnosis.Failed, "cloud", "zone", "denied")}, "^error: .*grant them the permissions"},
 		"outage":             {reports{report(diagnosis.Failed, "cloud", "zone", "")}, warning},
 		"unowned name":       {reports{starting, report(diagnosis.Warning, "cloud", "names", "")}, warning},
-		"misspelled zone":    {reports{{Misspelled: []string{"check both"}}}, "^WARNING: check both\nerror: <nil>$"},
+		"misspelled zone":    {reports{report(diagnosis.Warning, "own", "zones", "")}, "^WARNING: view own, .*\nerror: <nil>$"},
 		"no pod":             {reports{nil}, "^The running webhook was not checked: no Lease.*\nerror: <nil>$"},
 		"slow pod":           {reports{starting}, "^The running webhook was not checked: .*\nerror: <nil>$"},
 	} {

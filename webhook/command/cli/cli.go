@@ -152,6 +152,6 @@ func serve(ctx context.Context, version string, args []string, stdout, stderr io
 		return err
 	}
 	interrupt.NeedsCleanup(ctx)
-	in.Manages = externaldns.ManagedByChart()
+	in.OfExternalDNS = externaldns.SelectionOfChart()
 	return server.Run(ctx, in, f, content, stderr)
 }

@@ -18,16 +18,12 @@ import (
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun"
-	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/server/delegation"
-	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -59,13 +55,10 @@ type flags struct {
 // doctor is one run of the command.
 type doctor struct {
 	*flags
-	file      *config.File
-	targets   map[string]policy.Target // as configured; outside the pod, those of file detect no addresses
-	settings  *dryrun.Settings
-	rules     *policy.Policy
-	selection finding.Flags // nil if the flags of external-dns are unknown
-	resolver  *delegation.Resolver
-	cluster   *server.Server // only reads objects; nil without a cluster
+	file     *config.File // with the effects of external-dns's flags
+	given    *config.File // without them
+	settings *dryrun.Settings
+	resolver *delegation.Resolver
 }
 
 // Run runs the command. It returns the exit status 1 if a check has failed.
@@ -82,7 +75,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	onlyAsksWebhook := opts.URL != "" && !in.HasConfiguration() && like == ""
 	if onlyAsksWebhook {
 		d := &doctor{flags: opts}
-		found := &report{Checks: d.checkLeader(ctx, nil)}
+		found := &report{Checks: d.awaitLeader(ctx, nil).Checks}
 		return found.write(stdout, opts.Output)
 	}
 	webhookPod, err := opts.Locate(ctx, in, like, opts.Namespace)
@@ -127,10 +120,8 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 	if err := s.UseFlagsOf(limited, d.Like); err != nil {
 		return err
 	}
-	d.targets = d.file.Targets
-	d.file = s.Effective(d.file)
-	d.rules, err = policy.New(d.file.Policy())
-	return err
+	d.given, d.file = d.file, s.Effective(d.file)
+	return nil
 }
 
 // canSkipCluster reports whether the checks continue without a cluster after this error.
@@ -145,16 +136,16 @@ func (d *doctor) canSkipCluster(err error) bool {
 // parallelZones is how many zones are checked at the same time.
 const parallelZones = 8
 
-// check runs all checks.
+// check asks the webhook, and then checks what it cannot know.
 func (d *doctor) check(ctx context.Context) *report {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	all := &report{}
-	for _, probableMistake := range d.file.Doubts() {
-		all.add(warning, "rules", probableMistake.Error(), doubtFix)
-	}
 	d.checkFlags(all)
-	dnsZonesByView := d.checkCluster(ctx, all)
+	d.checkSources(ctx, all)
+	judged := d.awaitLeader(ctx, nil)
+	isRunning := judged.IsComplete
+	if !isRunning {
+		judged.Checks = append(judged.Checks, d.simulate(ctx, !all.hasFailed())...)
+	}
 
 	var parts []*report // one for each view and zone, so that parallel checks have a fixed order
 	var running errgroup.Group
@@ -174,10 +165,8 @@ func (d *doctor) check(ctx context.Context) *report {
 			continue
 		}
 		defer backendkind.Close(opened, nil, d.settings.Log)
-		zones := d.zonesOf(ctx, opened[0], dnsZonesByView[v.Name], r)
-		d.checkSpelling(zones, r)
-		for _, name := range zones {
-			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0], allZones: zones}
+		for _, name := range d.zonesOf(ctx, opened[0], judged.Checks, r) {
+			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0], judged: judged.Checks}
 			parts = append(parts, z.report)
 			running.Go(func() error {
 				z.check(ctx)
@@ -190,13 +179,11 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 		all.Probes = append(all.Probes, part.Probes...)
-		all.explained = append(all.explained, part.explained...)
 	}
-	if !slices.ContainsFunc(parts, (*report).explainsZones) {
-		all.add(warning, "zones", "no view has found a zone, so nothing is published", fixForMissingZone)
+	if isRunning && missesReadableZone(judged.Checks, all.Checks) {
+		judged = d.awaitLeader(ctx, all.Checks)
 	}
-	// The running webhook is asked last, to compare its report with the results so far, but its report is shown first.
-	all.Checks = append(all.withoutRepeated(d.checkLeader(ctx, all.Checks)), all.Checks...)
+	all.Checks = withOwnChecks(judged.Checks, all.Checks)
 	return all
 }
 
@@ -216,55 +203,30 @@ type zoneLister interface {
 	Zones(context.Context) ([]string, error)
 }
 
-// zonesOf returns a view's zones: those that its domain filter selects at the service, or else those from the configuration and from
-// DNSZones. If the view uses neither, it requests them from the provider.
-func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, dnsZones []zonesource.Zone, r *report) []string {
-	if service, canFind := b.Backend.(backend.ZoneFinder); canFind && b.View.FindsZonesAtService() {
-		return d.findZones(ctx, service, b.View, r)
-	}
+// zonesOf returns a view's zones: those of the configuration, and those that the webhook has found. If its service knows the zones, but
+// the webhook has none, zonesOf tries to find out why.
+func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, judged []result, r *report) []string {
 	zones := b.View.CanonicalZones()
-	for _, z := range dnsZones {
-		switch z.State {
-		case zonesource.Refused:
-			r.add(failed, "zones", "DNSZone "+z.Object+": "+z.Why, "correct the DNSZone, or zonesFrom")
-		case zonesource.Leaving:
-			r.add(warning, "zones", "DNSZone "+z.Object+" is being deleted", "its status says what it waits for. Then you can create it again")
-		default:
-			zones = append(zones, z.Name)
+	for _, c := range judged {
+		if c.View == b.View.Name && c.Check == "zone" && c.Zone != "" && c.Status != warning {
+			zones = append(zones, c.Zone)
 		}
 	}
-
-	var err error
-	if lister, ok := b.Backend.(zoneLister); ok && len(zones) == 0 && b.View.ZonesFrom == nil {
-		err = d.retry(ctx, func(ctx context.Context) (err error) {
-			zones, err = lister.Zones(ctx)
-			return err
-		})
+	if len(zones) > 0 || b.View.ZonesFrom != nil {
+		return slices.Compact(slices.Sorted(slices.Values(zones)))
 	}
-	if err != nil {
-		r.add(failed, "access", err.Error(), fixFor(err, b.View))
-	} else if len(zones) == 0 {
-		r.add(failed, "zones", d.whyNoZone(b.View), "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
-	}
-	return zones
-}
-
-// findZones returns the zones of a service that the domain filter of a view selects.
-func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v config.View, r *report) (zones []string) {
-	var found []backend.HostedZone
 	err := d.retry(ctx, func(ctx context.Context) (err error) {
-		found, err = service.FindZones(ctx, v.DomainFilter.Zones())
+		if service, canFind := b.Backend.(backend.ZoneFinder); canFind && b.View.FindsZonesAtService() {
+			_, err = service.FindZones(ctx, b.View.DomainFilter.Zones())
+		} else if lister, ok := b.Backend.(zoneLister); ok {
+			zones, err = lister.Zones(ctx)
+		}
 		return err
 	})
 	if err != nil {
-		r.add(failed, "access", err.Error(), fixFor(err, v))
-	} else if len(found) == 0 {
-		d.reportMissingZone(v, r)
+		r.add(failed, "access", err.Error(), fixFor(err, b.View))
 	}
-	for _, z := range found {
-		zones = append(zones, z.Name)
-	}
-	return slices.Compact(slices.Sorted(slices.Values(zones)))
+	return zones
 }
 
 // retry retries a request for a few seconds after temporary errors, because a provider in the same pod may still be starting.

@@ -12,7 +12,7 @@ import (
 // noFlagAdvice is the advice of a result that suggests no fix.
 const noFlagAdvice = ""
 
-// checkFlags reports flags of external-dns that affect all names. The running webhook does not know them.
+// checkFlags reports flags of external-dns that affect all names.
 func (d *doctor) checkFlags(r *report) {
 	if len(d.settings.Flags) == 0 {
 		return
@@ -22,7 +22,10 @@ func (d *doctor) checkFlags(r *report) {
 		r.add(skipped, "flags", err.Error(), noFlagAdvice)
 		return
 	}
-	d.selection = selection
+	d.settings.Invocation.OfExternalDNS = selection
+	if d.URL != "" && !d.isInPod() {
+		r.add(skipped, "flags", "single names are not compared with these flags, because --url selects a webhook that has its own", "")
+	}
 	for _, effect := range selection.SideEffects() {
 		if d.isIntended(effect.Flag) {
 			r.add(passed, "flags", effect.String(), noFlagAdvice)

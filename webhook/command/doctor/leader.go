@@ -12,19 +12,35 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/internal/pages"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const settlingTime = 20 * time.Second // for an election and a synchronization
 
-// checkLeader returns what the running webhook reports. It waits for one that has just started, is publishing a change, or has not yet
+// awaitLeader returns what the running webhook reports. It waits for one that has just started, is publishing a change, or has not yet
 // noticed that a zone is back. own are the results of the other checks.
-func (d *doctor) checkLeader(ctx context.Context, own []result) []result {
-	var found diagnosis.Report
+func (d *doctor) awaitLeader(ctx context.Context, own []result) (found diagnosis.Report) {
 	await(ctx, min(settlingTime, d.Timeout), func() bool {
 		found = d.askLeader(ctx)
 		return !found.Settling && !missesReadableZone(found.Checks, own)
 	})
-	return found.Checks
+	return found
+}
+
+// withOwnChecks joins the report of the webhook and the checks of doctor. If both fail to read a zone, only the check remains, because it
+// names the identity and has the advice for the error.
+func withOwnChecks(judged, own []result) []result {
+	judged = slices.DeleteFunc(judged, func(reported result) bool {
+		i := slices.IndexFunc(own, func(c result) bool {
+			return c.Check == "access" && c.Status == failed && c.View == reported.View && (c.Zone == "" || c.Zone == reported.Zone)
+		})
+		if i < 0 || reported.Check != "zone" {
+			return false
+		}
+		own[i].Problem, own[i].Alerts = reported.Problem, reported.Alerts
+		return true
+	})
+	return append(judged, own...)
 }
 
 // missesReadableZone reports whether the leader does not use a zone that doctor could read.
@@ -51,7 +67,7 @@ func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 		address = d.localURL()
 	}
 	if address == "" {
-		return aboutLeader(skipped, "no running webhook is asked. Omit the configuration to check a release, or add --url", "")
+		return aboutLeader(skipped, "no running webhook is asked, so one is simulated. Omit the configuration to check a release, or add --url", "")
 	}
 	found, err := pages.Diagnosis(ctx, address)
 	// In the pod of helm test, no webhook listens.
@@ -60,7 +76,7 @@ func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 	case isTestPod:
 		return d.askLeaseHolder(ctx)
 	case err != nil:
-		return aboutLeader(failed, "the webhook does not respond (alert SpokednsNotSynced): "+err.Error(), "check its address and its log")
+		return aboutLeader(failed, "the webhook does not respond: "+err.Error(), "check its address and its log")
 	}
 	return found
 }
@@ -68,12 +84,12 @@ func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 // askLeaseHolder asks the leader from another pod, such as that of helm test.
 func (d *doctor) askLeaseHolder(ctx context.Context) diagnosis.Report {
 	const askInPod = "run `spokedns doctor`, which checks the pods, and asks from inside"
-	if d.cluster == nil || d.file.Server.Lease == "" {
+	if d.settings.Cluster == nil || d.file.Server.Lease == "" {
 		return aboutLeader(skipped, "the running webhook has no Lease with its address", askInPod)
 	}
 	address, err := server.LeaderAddress(ctx, d.settings.Cluster, d.file.Server.Lease)
 	if err != nil {
-		missing := aboutLeader(failed, "no webhook leads (alert SpokednsNotSynced): "+err.Error(), askInPod)
+		missing := aboutLeader(failed, "no webhook leads: "+err.Error(), askInPod)
 		missing.Settling = true
 		return missing
 	}
@@ -85,7 +101,11 @@ func (d *doctor) askLeaseHolder(ctx context.Context) diagnosis.Report {
 }
 
 func aboutLeader(s status, message, fix string) diagnosis.Report {
-	return diagnosis.Report{Checks: []result{{Status: s, Check: "leader", Message: message, Fix: fix}}}
+	line := result{Status: s, Check: "leader", Message: message, Fix: fix}
+	if s == failed {
+		line.Alerts = []string{problem.ExternalDNSSilent.Definition().Alert}
+	}
+	return diagnosis.Report{Checks: []result{line}}
 }
 
 // localURL returns the address of the web pages in this pod.

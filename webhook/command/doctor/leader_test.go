@@ -27,9 +27,20 @@ func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
 		t.Cleanup(leader.Close)
 
 		d := &doctor{flags: &flags{URL: leader.URL, Like: dryrun.Like{Timeout: time.Minute}}}
-		got := d.checkLeader(t.Context(), []result{{Status: ownAccess, Check: "access", Zone: "example.org"}})
+		got := d.awaitLeader(t.Context(), []result{{Status: ownAccess, Check: "access", Zone: "example.org"}}).Checks
 		if got[0].Status != want {
 			t.Errorf("access %s: got %v, want %s", ownAccess, got, want)
 		}
+	}
+}
+
+func TestAnUnreadableZoneHasOneLine(t *testing.T) {
+	judged := []result{
+		{Status: failed, View: "v", Zone: "a.org", Check: "zone", Alerts: []string{"SpokednsDenied"}},
+		{Status: failed, View: "v", Zone: "b.org", Check: "zone", Message: "only for the webhook"},
+	}
+	got := withOwnChecks(judged, []result{{Status: failed, View: "v", Zone: "a.org", Check: "access"}})
+	if len(got) != 2 || got[0].Zone != "b.org" || got[1].Check != "access" || len(got[1].Alerts) != 1 {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -116,9 +116,6 @@ func TestTheNameServerIsQueriedAtItsService(t *testing.T) {
 			expectStatuses(t, inPod.Checks, c.inPod...)
 			expectStatuses(t, sendProbes(t.Context(), inPod.Probes, afterPod), c.afterPod...)
 			expectStatuses(t, checkService(t, s, "views.yaml", "edge-dns.dns.*").Checks, c.withoutPod...)
-			if !inPod.explainsZones() {
-				t.Error("the view counts as one without zones")
-			}
 		})
 	}
 }

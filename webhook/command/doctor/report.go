@@ -15,7 +15,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
-	"github.com/spokedns/spokedns/webhook/status/finding"
 )
 
 type (
@@ -35,24 +34,15 @@ type report struct {
 	Checks []result `json:"checks"`
 	Probes []probe  `json:"probes,omitempty"` // the queries that checkRelease repeats outside the cluster
 
-	view, zone string     // add copies them into each result
-	explained  []viewHost // see markExplained
+	view, zone string // add copies them into each result
 }
 
 func (r *report) add(s status, check, message, fix string) {
 	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: message, Fix: fix})
 }
 
-// addAll adds a line for each problem.
-func (r *report) addAll(s status, check string, problems finding.Summary, fix string) {
-	for _, line := range problems.Lines() {
-		r.add(s, check, line, fix)
-	}
-}
-
-// explainsZones reports whether the report shows that a zone was found, or why not.
-func (r *report) explainsZones() bool {
-	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Zone != "" || c.Status != passed })
+func (r *report) hasFailed() bool {
+	return slices.ContainsFunc(r.Checks, func(c result) bool { return c.Status == failed })
 }
 
 // oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.
@@ -69,58 +59,55 @@ func asSentence(text string) string {
 
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
 func (r *report) write(to io.Writer, format string) (err error) {
-	count := map[status]int{}
 	for i, c := range r.Checks {
-		count[c.Status]++
 		r.Checks[i].Message = secret.HideInURLs(oneLine(c.Message))
 		r.Checks[i].Fix = oneLine(c.Fix)
 	}
 
 	if format == "text" {
-		err = r.writeTable(to, count)
+		err = writeTable(to, merged(r.Checks))
 	} else {
 		e := json.NewEncoder(to)
 		e.SetIndent("", "  ")
 		err = e.Encode(r)
 	}
-	if err == nil && count[failed] > 0 {
+	if err == nil && r.hasFailed() {
 		return commandline.ExitStatus(1)
 	}
 	return err
 }
 
 // writeTable prints a line for each check. The problems come last, where a terminal still shows them, and the failures last of all.
-func (r *report) writeTable(to io.Writer, count map[status]int) error {
+func writeTable(to io.Writer, checks []result) error {
+	count := map[status]int{}
+	for _, c := range checks {
+		count[c.Status]++
+	}
 	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
-	r.writeLines(table, passed, skipped)
+	writeLines(table, checks, passed, skipped)
 	fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
 		count[passed], count[failed], count[warning], count[skipped])
 	if count[warning]+count[failed] > 0 {
 		fmt.Fprintln(table)
 	}
-	r.writeLines(table, warning)
-	r.writeLines(table, failed)
+	writeLines(table, checks, warning)
+	writeLines(table, checks, failed)
 	return table.Flush()
 }
 
-// maxWarnings is the number of warnings that the table shows for one check of a zone.
-const maxWarnings = 15
+// maxLines is the number of lines that the table shows for one status and check of a zone.
+const maxLines = 15
 
 // writeLines prints the checks that have one of the statuses.
-func (r *report) writeLines(to io.Writer, statuses ...status) {
-	warnings := map[[3]string]int{}
-	for _, c := range r.Checks {
-		if !slices.Contains(statuses, c.Status) {
+func writeLines(to io.Writer, checks []result, statuses ...status) {
+	shown := map[[4]string]int{}
+	for _, c := range checks {
+		key := [...]string{string(c.Status), c.View, c.Zone, c.Check}
+		switch shown[key]++; {
+		case !slices.Contains(statuses, c.Status) || shown[key] > maxLines+1:
 			continue
-		}
-		if c.Status == warning {
-			check := [3]string{c.View, c.Zone, c.Check}
-			switch warnings[check]++; {
-			case warnings[check] == maxWarnings+1:
-				c.Message, c.Fix = "this check has more warnings. --output=json shows all", ""
-			case warnings[check] > maxWarnings:
-				continue
-			}
+		case shown[key] > maxLines:
+			c.Message, c.Fix, c.Alerts = "this check has more results. --output=json shows all", "", nil
 		}
 		word := string(c.Status)
 		if c.Status == failed || c.Status == warning {
@@ -129,12 +116,12 @@ func (r *report) writeLines(to io.Writer, statuses ...status) {
 		if c.Fix != "" {
 			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
 		}
+		if c.Alerts != nil {
+			c.Message = asSentence(c.Message) + " Alert: " + strings.Join(c.Alerts, ", ")
+		}
 		fmt.Fprintf(to, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
 	}
 }
 
 // fixFor returns what users can do about an error of a view's backend.
 func fixFor(err error, v config.View) string { return backendkind.Advice(v, "", err) }
-
-// doubtFix is the fix for a valid setting that is probably a mistake. The message has the details.
-const doubtFix = "correct that setting, unless it is intended"

@@ -10,8 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
-	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/status/finding"
@@ -19,24 +17,20 @@ import (
 
 // checkSources checks what only external-dns needs of the cluster: the versions of CRDs, and the annotations of Gateways.
 func (d *doctor) checkSources(ctx context.Context, r *report) {
+	if d.settings.Cluster == nil {
+		return
+	}
 	api, err := listwatch.New(d.settings.Cluster)
 	if err != nil {
-		return // checkKinds reports that
+		return // the webhook reports that
 	}
-	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, min(settlingTime, d.Timeout))
 	defer cancel()
-	readsRoutes := false
-	for _, s := range d.cluster.Watcher().Status() {
-		source := claim.Source(s.Kind)
-		if s.State != watch.Synced || source == "" {
-			continue
-		}
-		readsRoutes = readsRoutes || strings.HasPrefix(source, "gateway-")
-		if slices.Contains(d.file.Filters.Sources, source) {
-			d.checkVersion(ctx, api, source, r)
-		}
+	sources := d.file.Filters.Sources
+	for _, source := range sources {
+		d.checkVersion(ctx, api, source, r)
 	}
-	if readsRoutes {
+	if len(sources) == 0 || slices.ContainsFunc(sources, func(source string) bool { return strings.HasPrefix(source, "gateway-") }) {
 		d.checkGateways(ctx, api, r)
 	}
 }
@@ -47,10 +41,15 @@ func (d *doctor) checkVersion(ctx context.Context, api *listwatch.Client, source
 	if required.Empty() {
 		return
 	}
-	var served metav1.APIResourceList
-	err := api.Get(ctx, "/apis/"+required.GroupVersion().String(), &served)
-	isServed := slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == required.Resource })
-	if !isServed && (err == nil || listwatch.Refused(err, http.StatusNotFound)) {
+	serves := func(version string) bool {
+		var served metav1.APIResourceList
+		_ = api.Get(ctx, "/apis/"+version, &served) // after an error, the group has no versions either
+		return slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == required.Resource })
+	}
+	var group metav1.APIGroup
+	_ = api.Get(ctx, "/apis/"+required.Group, &group) // the webhook reports a missing CRD, and an API server that does not respond
+	hasCRD := slices.ContainsFunc(group.Versions, func(v metav1.GroupVersionForDiscovery) bool { return serves(v.GroupVersion) })
+	if hasCRD && !serves(required.GroupVersion().String()) {
 		r.add(failed, "objects", "the cluster does not serve "+required.Resource+" in "+required.GroupVersion().String()+
 			", so external-dns exits", "install CRDs with this version (docs/install.md#crds), or remove the source "+source)
 	}
@@ -68,8 +67,10 @@ func (d *doctor) checkGateways(ctx context.Context, api *listwatch.Client, r *re
 		}
 		return err
 	})
-	if err != nil {
+	if err != nil && !listwatch.Refused(err, http.StatusNotFound) {
 		r.add(skipped, "objects", "the annotations of Gateways are not checked: "+err.Error(), "")
 	}
-	r.addAll(warning, "objects", found, "move the annotation")
+	for _, line := range found.Lines() {
+		r.add(warning, "objects", line, "move the annotation")
+	}
 }

@@ -157,11 +157,12 @@ func (z *zone) ownDomain() string {
 				names = append(names, o.Record.Name)
 			}
 		}
-	} else {
-		for _, r := range z.records {
-			names = append(names, r.Name)
+	} else { // only the webhook knows which names it requests
+		for _, c := range z.judged {
+			if c.Check == "owners" && c.View == z.view && c.Zone == z.zone {
+				names = append(names, c.Hosts...)
+			}
 		}
-		names = z.requested(names)
 	}
 	if len(names) == 0 {
 		return ""

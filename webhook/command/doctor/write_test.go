@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
+	"github.com/spokedns/spokedns/webhook/server/commandline"
 )
 
 // checkedZone returns the zone example.org before its checks. It has these records, and the view has these further settings.
@@ -25,9 +25,8 @@ func checkedZone(t *testing.T, viewSettings, otherSettings string, records ...ba
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules, errRules := policy.New(f.Policy())
-	zones, errZones := memory.New(memory.Config{Zones: f.Views[0].Zones, Limits: memory.Everything()})
-	if err := errors.Join(errRules, errZones); err != nil {
+	zones, err := memory.New(memory.Config{Zones: f.Views[0].Zones, Limits: memory.Everything()})
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range records {
@@ -35,9 +34,9 @@ func checkedZone(t *testing.T, viewSettings, otherSettings string, records ...ba
 			t.Fatal(err)
 		}
 	}
-	d := &doctor{flags: &flags{Like: dryrun.Like{Timeout: time.Minute}}, file: f, rules: rules, settings: &dryrun.Settings{}}
+	d := &doctor{flags: &flags{Like: dryrun.Like{Timeout: time.Minute}}, file: f, settings: &dryrun.Settings{Invocation: &commandline.Invocation{}}}
 	return &zone{
-		doctor: d, report: &report{view: "v", zone: "example.org"}, allZones: f.Views[0].Zones,
+		doctor: d, report: &report{view: "v", zone: "example.org"},
 		Opened: backendkind.Opened{View: f.Views[0], Backend: zones},
 	}
 }

@@ -16,10 +16,10 @@ type zone struct {
 	*report            // the names in the fields view and zone, and add(status, check, message, fix)
 	backendkind.Opened // the view's settings and its backend
 
-	allZones []string // of the view
-	records  []backend.RRset
-	hosting  backend.Hosting
-	servers  []delegation.Server // the name servers that clients query; a name may occur once for each address
+	judged  []result // the report of the webhook
+	records []backend.RRset
+	hosting backend.Hosting
+	servers []delegation.Server // the name servers that clients query; a name may occur once for each address
 }
 
 func (z *zone) check(ctx context.Context) {
@@ -28,12 +28,6 @@ func (z *zone) check(ctx context.Context) {
 	}
 	z.checkZoneKind()
 	z.checkDelegation(ctx)
-	z.checkOwners(ctx)
-	z.checkHidden()
-	z.checkChildZones()
-	z.checkAddresses()
-	z.checkRecords()
-	z.checkOmitted()
 	switch {
 	case !z.StoresText():
 		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")

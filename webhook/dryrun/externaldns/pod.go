@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"os"
 
-	"sigs.k8s.io/external-dns/plan"
+	"github.com/spokedns/spokedns/webhook/status/finding"
 )
 
 // FlagsOfChart returns the flags that the chart gives to external-dns, and that the configuration does not repeat. It returns false outside
@@ -18,9 +18,8 @@ func FlagsOfChart() (flags []string, areKnown bool) {
 	return flags, true
 }
 
-// ManagedByChart returns a function that reports whether the chart's external-dns selects a record by its name and type. It returns nil if
-// the flags are unknown.
-func ManagedByChart() func(host, recordType string) bool {
+// SelectionOfChart returns what the chart's external-dns selects, or nil if its flags are unknown.
+func SelectionOfChart() finding.Flags {
 	flags, areKnown := FlagsOfChart()
 	if !areKnown {
 		return nil
@@ -29,7 +28,5 @@ func ManagedByChart() func(host, recordType string) bool {
 	if err != nil {
 		return nil // external-dns reports its invalid flags
 	}
-	return func(host, recordType string) bool {
-		return s.Manages(host) && plan.IsManagedRecord(recordType, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes)
-	}
+	return s
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestManagedByChart(t *testing.T) {
+func TestSelectionOfChart(t *testing.T) {
 	for flags, want := range map[string]string{
 		``:                  "unknown",
 		`["--policy=none"]`: "unknown",
@@ -16,10 +16,10 @@ func TestManagedByChart(t *testing.T) {
 	} {
 		t.Setenv("FLAGS_OF_EXTERNAL_DNS", flags)
 		got := []string{"unknown"}
-		if manages := ManagedByChart(); manages != nil {
+		if flags := SelectionOfChart(); flags != nil {
 			got = nil
 			for _, record := range []string{"www A", "vpn A", "www MX"} {
-				if label, typ, _ := strings.Cut(record, " "); manages(label+".example.org", typ) {
+				if label, typ, _ := strings.Cut(record, " "); flags.ManagesRecord(label+".example.org", typ) {
 					got = append(got, record)
 				}
 			}

@@ -61,6 +61,11 @@ func (s *Selection) DomainFlags() string {
 // Manages reports whether the domain filters select a host name.
 func (s *Selection) Manages(host string) bool { return s.filter.Match(host) }
 
+// ManagesRecord reports whether external-dns selects a record by its name and type.
+func (s *Selection) ManagesRecord(host, recordType string) bool {
+	return s.Manages(host) && plan.IsManagedRecord(recordType, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes)
+}
+
 // ExcludedBy returns the flags that keep external-dns from publishing a host of an object that it reads, or "".
 func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
 	nets := endpoint.NewTargetNetFilterWithExclusions(s.config.TargetNetFilter, s.config.ExcludeTargetNets)

@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
+	"github.com/spokedns/spokedns/webhook/status/finding"
 )
 
 // Flags are the flags of every command. The environment variable of a flag is its name in upper case: LOG_LEVEL for --log-level.
@@ -42,8 +43,7 @@ type Invocation struct {
 
 	given map[any]string // address of each field that was set → its flag or variable
 
-	// Manages reports whether the flags of external-dns select a record. It is nil if they are unknown.
-	Manages func(host, recordType string) bool
+	OfExternalDNS finding.Flags // what the flags of external-dns select; nil if they are unknown
 }
 
 // Command is a command of the program. Its help shows its own flags before those of the configuration.

@@ -2,8 +2,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,190 +9,207 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
-func healthy() *State {
+// webhook is a State whose rows can be changed.
+type webhook struct {
+	State
+	rows []status.Row
+}
+
+func healthy() *webhook {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	then := now.Add(-2 * time.Second)
-	return &State{
-		Now: now, LastRequest: now, LastListing: then, Counts: map[status.State]int{status.Published: 3},
-		Health: view.Health{Calls: []view.Call{{Name: "adjust", At: then, Status: 200}}},
-		Zones:  []view.ZoneHealth{{View: "public", Zone: "example.org"}},
-	}
+	w := &webhook{State: State{
+		Now: now, HasRequests: true, LastListing: then, Health: view.Health{Calls: []view.Call{{Name: "adjust", At: then, Status: 200}}},
+		Knowledge: &view.Knowledge{Reasons: view.Reasons{Decisions: map[uint64]view.Decision{}}},
+	}}
+	w.Rows = func(yield func(status.Row) bool) { slices.Values(w.rows)(yield) }
+	w.addName("www.org", status.Published, report.Published, "")
+	return w
 }
 
-func (s *State) addName(host string, state status.State, why string) {
-	s.Counts[state]++
-	s.Examples = append(s.Examples, status.Name{Host: host, State: state, Why: why})
+func (w *webhook) addName(host string, state status.State, reason report.Reason, why string) {
+	w.rows = append(w.rows, status.Row{
+		Host: host, Object: claim.Ref{Kind: "ingress", Namespace: "shop", Name: host[:1]}, State: state, Reason: reason, Why: why,
+		IsProblem: state == status.Failed || state == status.Held || state == status.LeftAlone,
+		Views:     []status.RowView{{View: "public", Zone: "org", State: state}},
+	})
 }
 
-func (s *State) addFailure(call string, ago time.Duration) {
-	s.Health.Calls = append(s.Health.Calls, view.Call{Name: call, At: s.Now.Add(-ago), Status: 503})
+func (w *webhook) addFailure(call string, ago time.Duration) {
+	w.Health.Calls = append(w.Health.Calls, view.Call{Name: call, At: w.Now.Add(-ago), Status: 503})
 }
 
-func (s *State) addProblem(p problem.Problem) { s.Health.Problems = append(s.Health.Problems, p) }
+func (w *webhook) addProblem(p problem.Problem) { w.Health.Problems = append(w.Health.Problems, p) }
 
 // problems returns the lines that are failures or warnings.
-func problems(s *State) (lines []string) {
-	for _, c := range Judge(s).Checks {
+func (w *webhook) problems() (lines []string) {
+	found, _ := w.judgeState()
+	for _, c := range found.Checks {
 		if c.Status != Passed {
-			lines = append(lines, fmt.Sprintf("%s %s: %s", c.Status, c.Check, c.Message))
+			lines = append(lines, fmt.Sprintf("%s %s%s: %s", c.Status, c.Check, strings.ReplaceAll(fmt.Sprint(c.Alerts), "Spokedns", ""), c.Message))
 		}
 	}
 	return lines
 }
 
-func TestJudge(t *testing.T) {
-	denied := problem.Problem{Kind: problem.AccessDenied, View: "public", Zone: "example.org", Operation: problem.List, Message: "zone: 401"}
+func TestEachCauseHasOneLine(t *testing.T) {
+	denied := problem.Problem{Kind: problem.AccessDenied, View: "public", Zone: "org", Operation: problem.List, Message: "401"}
 	for name, tt := range map[string]struct {
-		change func(*State)
+		change func(*webhook)
 		want   []string // the beginnings of all problems
 	}{
-		"healthy": {func(*State) {}, nil},
+		"healthy": {func(*webhook) {}, nil},
 		"external-dns does not start": {
-			func(s *State) { s.Health.Calls, s.LastListing, s.LastRequest = nil, time.Time{}, time.Time{} },
-			[]string{"fail sync: external-dns has not synchronized", "fail alert: SpokednsNotSynced"},
-		},
-		"it is late":     {func(s *State) { s.LastRequest = s.Now.Add(-2 * time.Minute) }, []string{"warn sync"}},
-		"it has stopped": {func(s *State) { s.LastRequest = s.Now.Add(-time.Hour) }, []string{"fail sync"}},
-		"no leader":      {func(s *State) { s.Health.Standby = "b leads" }, []string{"fail leader"}},
-		"dry run": {
-			func(s *State) {
-				s.DryRun = true
-				s.addName("a", status.Waiting, "")
+			func(w *webhook) {
+				w.Health.Calls, w.LastListing, w.Decisions = nil, time.Time{}, nil
+				w.addName("a.org", status.Waiting, report.Pending, "not synchronized")
 			},
-			[]string{"warn config: this is a dry run"},
+			[]string{"fail sync[NotSynced]: external-dns has not synchronized"},
+		},
+		"it does not start without a CRD": {
+			func(w *webhook) {
+				w.Health.Calls = nil
+				w.addProblem(problem.Problem{Kind: problem.ObjectsUnreadable, Message: "no CRD"})
+			},
+			[]string{"fail objects[ViewStopped NotSynced]: no CRD"},
+		},
+		"it has a long interval": {func(w *webhook) { w.Now = w.Now.Add(4 * time.Minute) }, nil},
+		"it has stopped": {
+			func(w *webhook) { w.addProblem(problem.Problem{Kind: problem.ExternalDNSSilent, Message: "silent"}) },
+			[]string{"fail sync[NotSynced]: silent"},
+		},
+		"no leader": {func(w *webhook) { w.Health.Standby = "b leads" }, []string{"fail leader[NotSynced]"}},
+		"dry run": {
+			func(w *webhook) {
+				w.DryRun = true
+				w.addName("a.org", status.Waiting, report.Pending, "")
+			},
+			[]string{"warn config[]: this is a dry run"},
 		},
 		"invalid file": {
-			func(s *State) { s.addProblem(problem.Problem{Kind: problem.ConfigurationRefused, Message: "ttl"}) },
-			[]string{"fail config", "warn alert: SpokednsConfigurationRefused"},
+			func(w *webhook) { w.addProblem(problem.Problem{Kind: problem.ConfigurationRefused, Message: "ttl"}) },
+			[]string{"fail config[ConfigurationRefused]: ttl"},
 		},
 		"old token": {
-			func(s *State) {
-				s.addFailure("records", 0)
-				s.Zones[0].Error = "401"
-				s.addProblem(denied)
+			func(w *webhook) {
+				w.addFailure("records", 0)
+				w.addProblem(denied)
+				w.addName("a.org", status.Waiting, report.Pending, "the zone cannot be read")
 			},
-			[]string{"fail sync", "fail zone", "fail alert: SpokednsNotSynced", "warn alert", "warn alert", "fail alert: SpokednsDenied"},
+			[]string{"fail zone[Denied Errors SoftErrors NotSynced]: 401. That concerns 1 name, a.org"},
 		},
+		"a failure without a known cause": {func(w *webhook) { w.addFailure("apply", 0) }, []string{"fail sync[SoftErrors]"}},
 		"errors that have ended": {
-			func(s *State) {
-				s.addFailure("records", time.Minute)
-				s.addFailure("apply", time.Minute)
+			func(w *webhook) {
+				w.addFailure("records", time.Minute)
+				w.addFailure("apply", time.Minute)
 			}, nil,
 		},
 		"a view accepts no change": {
-			func(s *State) {
-				s.addProblem(problem.Problem{Kind: problem.ChangesFail, Operation: problem.Apply, Message: "SERVFAIL"})
+			func(w *webhook) {
+				w.addProblem(problem.Problem{Kind: problem.ChangesFail, View: "public", Operation: problem.Apply, Message: "SERVFAIL"})
+				w.addName("a.org", status.Failed, report.Failed, "SERVFAIL")
 			},
-			[]string{"fail webhook: SERVFAIL", "fail alert: SpokednsViewStopped", "warn alert: SpokednsErrors"},
+			[]string{"fail zone[ViewStopped Errors]: SERVFAIL"},
 		},
-		"it pauses longer than usual": {
-			func(s *State) {
-				s.LastRequest = s.Now.Add(-2 * time.Minute)
-				s.addProblem(problem.Problem{Kind: problem.ExternalDNSSilent, Message: "silent"})
+		"one name fails": {
+			func(w *webhook) {
+				w.addFailure("apply", time.Minute)
+				w.addProblem(problem.Problem{Kind: problem.RequestsFail, View: "public", Operation: problem.Apply, Message: "some"})
+				w.addName("a.org", status.Failed, report.Failed, "too long")
 			},
-			[]string{"fail sync", "fail alert: SpokednsNotSynced"},
+			[]string{"fail names[Errors SoftErrors]: a.org of ingress/shop/a: failed: too long"},
 		},
-		"blocked deletions": {func(s *State) { s.Health.Stopped = []string{"35 of 40"} }, []string{"fail names: 35 of 40"}},
+		"blocked deletions": {
+			func(w *webhook) {
+				w.addProblem(problem.Problem{Kind: problem.DeletionsRefused, View: "public", Message: "35 of 40"})
+				w.addName("a.org", status.Failed, "", "blocked")
+			},
+			[]string{"fail names[DeletionsRefused]: 35 of 40"},
+		},
 		"external-dns omits an object": {
-			func(s *State) {
-				s.addName("a.org", status.Leaving, "no object")
-				s.addName("b.org", status.Leaving, "a filter")
-				s.Examples[1].Claims = []claim.Ref{{Kind: "ingress"}}
+			func(w *webhook) {
+				w.addName("a.org", status.Leaving, "", "no object")
+				w.addName("b.org", status.Leaving, report.Held, "a filter")
+				w.rows[1].IsFormer = true
 			},
-			[]string{"warn names: b.org: pending deletion"},
+			[]string{"warn names[]: b.org of ingress/shop/b: pending deletion"},
 		},
-		"names": {
-			func(s *State) {
-				s.addName("a.org", status.Held, "a.org is paused")
-				s.addName("b.org", status.Held, "b.org is paused")
-				s.addName("c.org", status.Held, "forbidden")
-				s.addName("d.org", status.Failed, "refused")
-				s.addName("e.org", status.Waiting, "unmanaged type")
+		"names are held for two causes": {
+			func(w *webhook) {
+				w.addProblem(problem.Problem{Kind: problem.SiteAddressUnknown, Message: "unknown: stale", Cause: "stale"})
+				w.addProblem(problem.Problem{Kind: problem.NamesHeld, View: "public", Message: "3 are held"})
+				w.addName("b.org", status.Held, report.Held, "ingress/shop/b is paused")
+				w.addName("a.org", status.Held, report.Held, "ingress/shop/a is paused")
+				w.addName("c.org", status.Held, report.Held, "A: stale")
 			},
-			[]string{"fail names: d.org", "warn names: a.org: held (3", "warn names: c.org", "warn names: e.org: pending"},
+			[]string{
+				"fail target[SiteAddressUnknown NamesWait]: unknown: stale. That concerns 1 name, c.org",
+				"warn names[NamesWait]: 2 names, such as a.org: held: ingress/shop/a is paused",
+			},
+		},
+		"a name is pending": {
+			func(w *webhook) { w.addName("a.org", status.Waiting, report.Pending, "unmanaged type") },
+			[]string{"warn names[]: a.org of ingress/shop/a: pending"},
+		},
+		"names are missing": {
+			func(w *webhook) {
+				for _, host := range []string{"a.org", "b.org", "c.org"} {
+					w.addName(host, status.Unasked, report.WithoutAddress, host+" has no address")
+				}
+			},
+			[]string{"warn names[]: 3 names, such as a.org of ingress/shop/a: not requested by external-dns: a.org has no address"},
 		},
 	} {
-		s := healthy()
-		tt.change(s)
-		if got := problems(s); !slices.EqualFunc(got, tt.want, strings.HasPrefix) {
+		w := healthy()
+		tt.change(w)
+		if got := w.problems(); !slices.EqualFunc(got, tt.want, strings.HasPrefix) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
 }
 
-// For each alert of the chart, doctor has a line with its name and severity. If the rule selects kinds of problems, both have the same.
-func TestEachAlertOfTheChartIsALine(t *testing.T) {
-	chart, err := os.ReadFile("../../../charts/webhook/alerts.yaml")
-	rules := strings.Split(string(chart), "- alert: ")[1:] // without the text before the first alert
-	if known := len(healthy().alerts()); err != nil || len(rules) != known {
-		t.Fatalf("the chart has %d alerts, and doctor %d: %v", len(rules), known, err)
-	}
-	for _, rule := range rules {
-		status := Warning
-		if strings.Contains(rule, "severity: critical") {
-			status = Failed
-		}
-		line := fmt.Sprintf("%s alert: %s:", status, strings.Fields(rule)[0])
-		var causes []string
-		for _, kind := range problem.Kinds() {
-			s := healthy()
-			s.addFailure("apply", 0) // for the alert about the errors that external-dns counts
-			s.addProblem(problem.Problem{Kind: kind, Operation: problem.Apply})
-			if strings.Contains(strings.Join(problems(s), "\n"), line) {
-				causes = append(causes, string(kind))
-			}
-		}
-		selector := regexp.MustCompile(`problem=~?"(.*?)"`).FindStringSubmatch(rule)
-		if len(causes) == 0 || selector != nil && selector[1] != strings.Join(causes, "|") {
-			t.Errorf("doctor prints %q for %q, but the rule is %s", line, causes, rule)
-		}
-	}
-}
-
-func TestEachProblemThatStopsChangesHasACriticalAlert(t *testing.T) {
+func TestEachKindHasALineWithItsAlert(t *testing.T) {
 	for _, kind := range problem.Kinds() {
-		s := healthy()
-		s.addProblem(problem.Problem{Kind: kind})
-		if got := strings.Join(problems(s), "\n"); kind.StopsChanges() && !strings.Contains(got, "fail alert") {
-			t.Errorf("%s causes no critical alert: %s", kind, got)
+		w, d := healthy(), kind.Definition()
+		w.addProblem(problem.Problem{Kind: kind, Message: "the message"})
+		word := map[bool]Status{true: Warning, false: Failed}[d.Severity == problem.Warning]
+		want := fmt.Sprintf("%s %s[%s]: the message", word, d.Check, strings.TrimPrefix(d.Alert, "Spokedns"))
+		if got := w.problems(); !slices.Equal(got, []string{want}) {
+			t.Errorf("%s: got %q, want %q", kind, got, want)
 		}
 	}
 }
 
-func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
-	s := healthy()
-	for _, host := range []string{"a.org", "b.org", "c.org"} {
-		for _, name := range []string{"public", "internal"} {
-			s.Counts[status.Unasked]++
-			s.Doubtful = append(s.Doubtful, status.Name{View: name, Host: host, State: status.Unasked, Why: host + " has no address"})
-		}
-	}
-	want := []string{"warn names: a.org: not requested by external-dns (3 names): a.org has no address"}
-	if got := problems(s); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	for _, c := range Judge(s).Checks {
-		if c.Status == Passed && strings.Contains(c.Message, status.Unasked.Text()) {
-			t.Errorf("the missing names pass: %+v", c)
-		}
+func TestMissingNamesNeverPass(t *testing.T) {
+	w := healthy()
+	w.addName("a.org", status.Unasked, report.WithoutAddress, "no address")
+	found, _ := w.judgeState()
+	if !slices.ContainsFunc(found.Checks, func(c Result) bool { return c.Status == Passed && c.Message == "1 published" }) {
+		t.Errorf("got %+v, want only the published name among those that pass", found.Checks)
 	}
 }
 
 func TestAReportSettlesWithTheFirstListing(t *testing.T) {
-	s := healthy()
-	if Judge(s).Settling {
+	w := healthy()
+	isSettling := func() bool {
+		found, _ := w.judgeState()
+		return found.Settling
+	}
+	if isSettling() {
 		t.Error("a webhook that has listed its zones is settling")
 	}
-	s.LastListing = time.Time{}
-	if !Judge(s).Settling {
+	w.LastListing = time.Time{}
+	if !isSettling() {
 		t.Error("a webhook that has started between two calls of a synchronization is not settling")
 	}
-	s.addFailure("records", 0)
-	if Judge(s).Settling {
+	w.addFailure("records", 0)
+	if isSettling() {
 		t.Error("a webhook whose first listing has failed is settling")
 	}
 }

@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
-	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
-// How long external-dns can send no request.
+// The alerts that read what external-dns does, and no problem.
 const (
-	UsualSilence = 75 * time.Second // a little more than the default --interval of external-dns
-	MaxSilence   = 5 * time.Minute  // as in the chart's alert
+	notSyncedAlert  = "SpokednsNotSynced"
+	softErrorsAlert = "SpokednsSoftErrors"
 )
 
 // lastCall returns the last call of a kind, or the zero value.
@@ -44,16 +43,13 @@ func (s *State) cannotList() bool {
 func (s *State) awaitsFirstListing() bool { return s.LastListing.IsZero() && !s.cannotList() }
 
 // isFailing reports whether the last synchronization has failed.
-func (s *State) isFailing() bool {
+func (s *State) isFailing(hasFailedNames bool) bool {
 	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
 	// external-dns only calls apply if it has changes, so the last call can be old. Its failure counts if it belongs to the last
-	// synchronization, in which it follows adjust, or if names are still in the state Failed.
-	isCurrent := apply.At.After(adjust.At) || s.Counts[status.Failed] > 0
-	cannotApply := hasFailed(apply) && isCurrent
-	return s.cannotList() || hasFailed(adjust) || cannotApply
+	// synchronization, in which it follows adjust, or if names have still failed.
+	isCurrent := apply.At.After(adjust.At) || hasFailedNames
+	return s.cannotList() || hasFailed(adjust) || hasFailed(apply) && isCurrent
 }
-
-func (s *State) ago(t time.Time) time.Duration { return s.Now.Sub(t).Round(time.Second) }
 
 func (s *State) adviceToReadLog() string {
 	if s.LogCommand == "" {
@@ -62,41 +58,45 @@ func (s *State) adviceToReadLog() string {
 	return "read the log of external-dns: `" + s.LogCommand + "`"
 }
 
-func (s *State) checkSynchronization() Result {
-	r := Result{Status: Failed, Check: "sync", Fix: s.adviceToReadLog()}
-	silence := s.ago(s.LastRequest)
+// withSynchronization adds the line about the last synchronization. If another line has the cause of its failure, that gets its alerts.
+func (s *State) withSynchronization(others []Result) []Result {
+	line := Result{Status: Failed, Check: "sync", Fix: s.adviceToReadLog()}
+	hasFailedNames := func(r Result) bool { return r.Status == Failed && r.Check == "names" }
+	isCause := func(r Result) bool { return r.Problem == problem.ObjectsUnreadable }
 	switch {
+	case s.Knowledge != nil && s.RunsOnCopies, s.has(problem.ExternalDNSSilent):
+		return others
 	case !s.hasSynchronized():
-		r.Message = "external-dns has not synchronized since the webhook started, so no record is updated"
-	case silence > MaxSilence, s.has(problem.ExternalDNSSilent):
-		r.Message = fmt.Sprintf("external-dns has sent no request for %s, so no record is updated", silence)
-	case s.isFailing():
-		r.Message = "the last synchronization has failed"
-		r.Fix = "see the following lines, or the log of the webhook"
-	case silence > UsualSilence:
-		r.Status = Warning
-		r.Message = fmt.Sprintf("external-dns has sent no request for %s", silence)
+		line.Message = "external-dns has not synchronized since the webhook started, so no record is updated"
+		line.addAlerts(notSyncedAlert)
+	case s.isFailing(slices.ContainsFunc(others, hasFailedNames)):
+		line.Message, line.Fix = "the last synchronization has failed", "see the log of the webhook"
+		if line.addAlerts(softErrorsAlert); s.cannotList() {
+			line.addAlerts(notSyncedAlert)
+		}
+		isCause = func(r Result) bool { return r.Problem.StopsChanges() || hasFailedNames(r) }
 	default:
-		r.Status = Passed
-		r.Message = fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall(extdns.CallAdjust).At))
-		r.Fix = ""
+		ago := s.Now.Sub(s.lastCall(extdns.CallAdjust).At).Round(time.Second)
+		return append([]Result{{Status: Passed, Check: "sync", Message: fmt.Sprintf("external-dns synchronized %s ago", ago)}}, others...)
 	}
-	return r
+	if i := slices.IndexFunc(others, isCause); i >= 0 {
+		others[i].addAlerts(line.Alerts...)
+		return others
+	}
+	return append([]Result{line}, others...)
 }
 
 // checkStandby is for a replica that could not forward the request to a leader.
 func (s *State) checkStandby() []Result {
 	all := []Result{{
-		Status: Failed, Check: "leader", Message: "no leader responds (alert SpokednsNotSynced): " + s.Health.Standby,
+		Status: Failed, Check: "leader", Message: "no leader responds: " + s.Health.Standby, Alerts: []string{notSyncedAlert},
 		Fix: "check that the pods are ready, may update their Lease, and reach each other's metrics port",
 	}}
-	for _, p := range s.Health.Problems {
-		if p.Kind == problem.ObjectsUnreadable {
-			all = append(all, Result{Status: Failed, Check: "webhook", Message: p.Message, Fix: "see " + runbook("SpokednsViewStopped")})
-		}
+	for _, p := range problem.Where(s.Health.Problems, func(k problem.Kind) bool { return k == problem.ObjectsUnreadable }) {
+		all = append(all, s.lineOf(p))
 	}
-	if s.LastRequest.IsZero() {
-		all = append(all, s.checkSynchronization())
+	if !s.HasRequests {
+		return s.withSynchronization(all)
 	}
 	return all
 }

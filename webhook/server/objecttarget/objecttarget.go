@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 // Targets watches the object of each target that follows one. The addresses are kept when the configuration changes. It is safe for
@@ -109,18 +110,20 @@ func (t *Targets) Had(target string, values []string) bool {
 	return !slices.ContainsFunc(values, func(v string) bool { return !slices.Contains(r.seen, v) })
 }
 
-// Status returns a message for each target whose addresses may be outdated, and an error while the first attempt to read an object runs.
-func (t *Targets) Status() (notes []string, err error) {
+// Status returns a problem for each target whose addresses may be outdated, and an error while the first attempt to read an object runs.
+func (t *Targets) Status() (all []problem.Problem, err error) {
 	t.mu.Lock()
 	names := slices.Sorted(maps.Keys(t.byName))
 	t.mu.Unlock()
 	for _, name := range names {
 		switch current := t.Addresses(name); {
 		case current.Problem != "":
-			notes = append(notes, "target "+name+" has no current address: "+current.Problem)
+			all = append(all, problem.Problem{
+				Kind: problem.TargetAddressUnknown, Message: "target " + name + " has no current address: " + current.Problem, Cause: current.Problem,
+			})
 		case len(current.Values) == 0:
 			err = errors.New("the object of target " + name + " has not been read yet")
 		}
 	}
-	return notes, err
+	return all, err
 }

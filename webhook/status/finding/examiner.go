@@ -15,6 +15,7 @@ import (
 // Installation is what findings depend on, besides the rules and the objects.
 type Installation struct {
 	Keys
+	Flags             Flags // nil if they are unknown
 	ReadsListenerSets bool
 	Attachment        func(route claim.Ref, host string) Attachment // nil if the Gateways are unknown
 	IngressClasses    func() []string                               // nil if they are unknown
@@ -28,8 +29,10 @@ type Attachment struct {
 	ListenerSet string
 }
 
-// Flags is what the flags of external-dns select. A running webhook does not know them.
+// Flags is what the flags of external-dns select. A running webhook only knows them from the chart.
 type Flags interface {
+	// ManagesRecord reports whether external-dns selects a record by its name and type.
+	ManagesRecord(host, recordType string) bool
 	// ExcludedBy returns the flag that excludes a host of an object, or "".
 	ExcludedBy(c *claim.Claim, host string) string
 	// IgnoredBy returns the flag that hides a field in which an object may have a host, or "".
@@ -55,10 +58,10 @@ type Examiner struct {
 	survey       func() *survey
 }
 
-// NewExaminer returns an Examiner. flags is nil if they are unknown. If objects is nil, it omits the findings that need a pass over all
-// objects. Otherwise it makes that pass at most once.
+// NewExaminer returns an Examiner. If flags is nil, it uses those of the installation. If objects is nil, it omits the findings that
+// need a pass over all objects. Otherwise it makes that pass at most once.
 func NewExaminer(in Installation, rules *policy.Policy, flags Flags, objects claim.Facts) *Examiner {
-	return &Examiner{in, rules, flags, sync.OnceValue(func() *survey { return surveyOf(in.Keys, objects) })}
+	return &Examiner{in, rules, cmp.Or(flags, in.Flags), sync.OnceValue(func() *survey { return surveyOf(in.Keys, objects) })}
 }
 
 // NoHost is the host with which Why examines an object that requests none.

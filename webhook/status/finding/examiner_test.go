@@ -18,6 +18,7 @@ type fakeFlags struct {
 	Unmanaged           []string
 }
 
+func (fakeFlags) ManagesRecord(string, string) bool              { return true }
 func (f fakeFlags) ExcludedBy(*claim.Claim, string) string       { return f.Excluding }
 func (f fakeFlags) IgnoredBy(*claim.Claim, string) string        { return f.Ignoring }
 func (f fakeFlags) UnmanagedTypes(*claim.Claim, string) []string { return f.Unmanaged }

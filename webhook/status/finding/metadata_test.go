@@ -40,28 +40,28 @@ func TestMistakes(t *testing.T) {
 		`annotations: {P/aws-weight: "1", P/exclude: "true", P/webhook-ttl: "1", A/ttl: "60", P/ttl: "60", team: a}`:  "",
 		`{labels: {exposure: public, app: a}, annotations: {exposure: public}}`:                                       "",
 
-		`annotations: {P/hostnames: a.example.org}`:                              "must be " + prefix + "hostname",
-		`annotations: {external-dns.io/hostname: a.example.org}`:                 "must be " + prefix + "hostname",
-		`annotations: {externaldns.k8s.io/TTL: "60"}`:                            "must be " + prefix + "ttl",
-		`annotations: {external-dns.kubernetes.io.target: 10.0.0.1}`:             "must be " + prefix + "target",
-		`annotations: {external-dns/webhook-view: internal}`:                     "must be " + prefix + "webhook-view",
-		`annotations: {P/hostname: a.example.org b.example.org}`:                 "separated by commas",
-		`annotations: {P/hostname: "a.example.org,\nb.example.org"}`:             "separated by commas",
-		`annotations: {P/hostname: "https://a.example.org"}`:                     "complete host names",
-		`annotations: {A/hostname: www}`:                                         "complete host names",
-		`annotations: {P/internal-hostname: a.example.org}`:                      "only reads it on a Service",
-		`annotations: {P/target: 10.0.0.300}`:                                    "must be IP addresses",
-		`annotations: {P/ttl: 5 min}`:                                            "a duration such as 5m",
-		`annotations: {P/controller: dns-controler}`:                             "ignores the object",
-		`{ingressClass: nginx, annotations: {P/controller: nginx}}`:              "ignores the object",
-		`annotations: {P/controller: external-dns}`:                              "ignores the object",
-		`annotations: {P/ingress-hostname-source: annotation}`:                   "defined-hosts-only or annotation-only",
-		`{hosts: [], annotations: {P/ingress-hostname-source: annotation-only}}`: "without a host name",
-		`annotations: {P/target: 10.0.0.1, A/target: 10.0.0.2}`:                  "has another value",
-		`annotations: {exposure: public}`:                                        "read the label exposure",
-		`labels: {exposrue: public}`:                                             "read the label exposure",
-		`labels: {team: a}`:                                                      "read the annotation team",
-		`labels: {P/hostname: a.example.org}`:                                    "must be an annotation",
+		`annotations: {P/hostnames: a.example.org}`:                                 "must be " + prefix + "hostname",
+		`annotations: {external-dns.io/hostname: a.example.org}`:                    "must be " + prefix + "hostname",
+		`annotations: {externaldns.k8s.io/TTL: "60"}`:                               "must be " + prefix + "ttl",
+		`annotations: {external-dns.kubernetes.io.target: 10.0.0.1}`:                "must be " + prefix + "target",
+		`annotations: {external-dns/webhook-view: internal}`:                        "must be " + prefix + "webhook-view",
+		`annotations: {P/hostname: a.example.org b.example.org}`:                    "separated by commas",
+		`annotations: {P/hostname: "a.example.org,\nb.example.org"}`:                "separated by commas",
+		`annotations: {P/hostname: "https://a.example.org"}`:                        "complete host names",
+		`annotations: {A/hostname: www}`:                                            "complete host names",
+		`annotations: {P/internal-hostname: a.example.org}`:                         "only reads it on a Service",
+		`annotations: {P/target: 10.0.0.300}`:                                       "must be IP addresses",
+		`annotations: {P/ttl: 5 min}`:                                               "a duration such as 5m",
+		`annotations: {P/controller: dns-controler}`:                                "ignores the object",
+		`{ingressClass: nginx, annotations: {P/controller: nginx}}`:                 "ignores the object",
+		`annotations: {P/controller: external-dns}`:                                 "ignores the object",
+		`annotations: {P/ingress-hostname-source: annotation}`:                      "defined-hosts-only or annotation-only",
+		`{hosts: [], annotations: {P/ingress-hostname-source: defined-hosts-only}}`: "without a host name",
+		`annotations: {P/target: 10.0.0.1, A/target: 10.0.0.2}`:                     "has another value",
+		`annotations: {exposure: public}`:                                           "read the label exposure",
+		`labels: {exposrue: public}`:                                                "read the label exposure",
+		`labels: {team: a}`:                                                         "read the annotation team",
+		`labels: {P/hostname: a.example.org}`:                                       "must be an annotation",
 	} {
 		c := ingress(nil)
 		expanded := strings.NewReplacer("P/", prefix, "A/", alpha).Replace(metadata)
@@ -154,6 +154,16 @@ func TestWhyNotRequestedBlamesNoOtherMistake(t *testing.T) {
 	c.Annotations[prefix+"controller"] = "dns-controler"
 	if got := k.whyNotRequested(c, "www.example.org").Reason; !strings.Contains(got, "dns-controler") || strings.Contains(got, "tagret") {
 		t.Errorf("got %q, want only the annotation controller", got)
+	}
+}
+
+func TestAnIngressCanOptOutWithItsHostnameSource(t *testing.T) {
+	const key = prefix + "ingress-hostname-source"
+	for value, want := range map[string]Kind{"annotation-only": ForOthers, "defined-hosts-only": Mistake} {
+		c := &claim.Claim{Ref: claim.Ref{Kind: "ingress"}, Annotations: map[string]string{key: value}}
+		if got, why := (Keys{Prefixes: []string{prefix}}).checkValue(c, key); got != want || strings.Contains(why, "remove") {
+			t.Errorf("%s: got %v, %q", value, got, why)
+		}
 	}
 }
 

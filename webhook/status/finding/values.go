@@ -23,6 +23,10 @@ func (k Keys) checkValue(c *claim.Claim, key string) (Kind, string) {
 		kind, text = ForOthers, "external-dns ignores the object"
 	case name == "ttl" && value != "" && !annotation.IsTTL(value):
 		kind, text = InvalidTTL, "must be a positive number of seconds, or a duration such as 5m"
+	case text == "" && name == "ingress-hostname-source" && len(c.Hosts) == 0:
+		if text = "that leaves the object without a host name"; strings.EqualFold(value, "annotation-only") {
+			kind = ForOthers // a common way to turn DNS off for one Ingress
+		}
 	case text == "" && key == k.hostnameSourceKey(c) && k.hiddenBySource(c, value) != "":
 		kind, text = ForOthers, "external-dns ignores "+k.hiddenBySource(c, value)
 	case text == "":
@@ -51,8 +55,6 @@ func requirement(c *claim.Claim, name, value string) string {
 		return "external-dns ignores the object, unless that is " + annotation.OwnController + " or is removed"
 	case choices != nil && !slices.ContainsFunc(choices, isChosen):
 		return "must be " + strings.Join(choices, " or ")
-	case name == "ingress-hostname-source" && len(c.Hosts) == 0:
-		return "that leaves the object without a host name; remove it"
 	}
 	return ""
 }

@@ -29,6 +29,7 @@ const (
 	NoZone               Kind = "NoZone"
 	CertificateExpires   Kind = "CertificateExpires"
 	SiteAddressFallback  Kind = "SiteAddressFallback"
+	SiteWarning          Kind = "SiteWarning"
 	FailoverFailed       Kind = "FailoverFailed"
 	FailoverPutOff       Kind = "FailoverPutOff"
 	FailoverIncomplete   Kind = "FailoverIncomplete"

@@ -14,7 +14,10 @@ type Problem struct {
 	Kind    Kind   `json:"kind"`
 	View    string `json:"view,omitempty"` // "" if it concerns all views
 	Zone    string `json:"zone,omitempty"`
-	Message string `json:"message"` // complete without the other fields; the zones of one server have the same
+	Message string `json:"message"`       // complete without the other fields; the zones of one server have the same
+	Fix     string `json:"fix,omitempty"` // what users can do, if neither the message nor the runbook of its alert says that
+	// Cause is a text that the reasons of the affected names have. Without it, the kind decides which names are affected.
+	Cause string `json:"-"`
 
 	// These fields are only set if a request to a DNS service has failed, and have the values of the labels in spokedns_errors_total.
 	Operation string `json:"operation,omitempty"` // List or Apply
@@ -26,6 +29,9 @@ const (
 	List  = "list"
 	Apply = "apply"
 )
+
+// FixForMissingZone is the advice for a view that has found no zone at its service.
+const FixForMissingZone = "correct the domainFilter or the backend, or set parentZones if the domains are parts of a zone"
 
 // Sorted orders problems by the urgency of their kinds, and then by view and zone.
 func Sorted(all []Problem) []Problem {

@@ -2,6 +2,7 @@ package problem_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -28,14 +29,31 @@ func TestNotesNameEachProblemOnce(t *testing.T) {
 	}
 }
 
-func TestTheManualHasEachKind(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/states.md")
+func TestEachKindHasAnAlertOrTheReasonForNone(t *testing.T) {
+	chart, err := os.ReadFile("../../../charts/webhook/alerts.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
+	rules := map[string]string{}
+	for _, rule := range strings.Split(string(chart), "- alert: ")[1:] {
+		rules[strings.Fields(rule)[0]] = rule
+	}
+	unused := maps.Clone(rules)
 	for _, kind := range problem.Kinds() {
-		if !strings.Contains(string(page), "`"+string(kind)+"`") {
-			t.Errorf("docs/reference/states.md lacks %s", kind)
+		d := kind.Definition()
+		delete(unused, d.Alert)
+		switch {
+		case d.Meaning == "" || d.Check == "" || (d.Alert == "") == (d.WhyNoAlert == ""):
+			t.Errorf("the row is incomplete: %+v", d)
+		case d.Alert != "" && rules[d.Alert] == "":
+			t.Errorf("%s: the chart has no alert %s", kind, d.Alert)
+		case kind.StopsChanges() && !strings.Contains(rules[d.Alert], "severity: critical"):
+			t.Errorf("%s stops changes, and has no critical alert", kind)
+		case d.Severity == problem.Warning && strings.Contains(rules[d.Alert], "severity: critical"):
+			t.Errorf("%s has a critical alert, and doctor only warns", kind)
 		}
+	}
+	if got := slices.Sorted(maps.Keys(unused)); !slices.Equal(got, []string{"SpokednsSoftErrors"}) { // it reads a metric of external-dns
+		t.Errorf("these alerts have no kind: %q", got)
 	}
 }

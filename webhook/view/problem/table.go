@@ -15,8 +15,8 @@ const (
 // RequestAlert also fires for each problem of another kind that has an Operation.
 const RequestAlert = "SpokednsErrors"
 
-// table has all kinds, the most urgent first. The Events, the web page and doctor read it. `make generate` derives from it which kinds each
-// alert selects, and the list in the manual.
+// table has all kinds, the most urgent first. The Events, the web page and doctor read it. `make generate` derives from it which kinds
+// each alert selects, and the list in the manual.
 var table = []Definition{{
 	Kind: AccessDenied, Severity: Stopping, Patience: Briefly, Check: "zone", Alert: "SpokednsDenied",
 	Meaning: "A DNS service rejects the credentials", Names: []string{pending, failed},
@@ -75,6 +75,9 @@ var table = []Definition{{
 }, {
 	Kind: SiteAddressFallback, Severity: Warning, Patience: Briefly, Check: "target", Alert: "SpokednsSiteAddressFallback",
 	Meaning: "A site's address does not come from its ipcontroller",
+}, {
+	Kind: SiteWarning, Severity: Warning, Patience: Briefly, Check: "target", WhyNoAlert: "The chart of ipcontroller has alerts for both",
+	Meaning: "An update URL of a site's ipcontroller fails, or the site is behind carrier-grade NAT",
 }, {
 	Kind: FailoverFailed, Severity: Warning, Patience: AtOnce, Check: "target", Alert: "SpokednsFailoverFails",
 	Meaning: "A target's new address could not be written at once",

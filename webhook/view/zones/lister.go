@@ -43,6 +43,9 @@ type Content struct {
 	copies       copies               // of records of the zones below; nil if they were not searched
 }
 
+// Listed returns all records of the listing, also those of other clusters and outside the view's domain filter.
+func (content *Content) Listed() []backend.RRset { return content.listed }
+
 // isSharing reports whether the zone has names that several clusters publish, or their heartbeats.
 func (content *Content) isSharing() bool { return content.Shared.Shared() }
 

@@ -280,10 +280,3 @@ func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) error {
 
 // Trouble returns since when and why a zone cannot be read, for messages.
 func (z *Lister) Trouble(zone ViewZone) (since, why string) { return z.outages.reasonFor(zone) }
-
-// KindOfTrouble classifies the error with which a zone cannot be read. Without an error, it returns backend.Temporary.
-func (z *Lister) KindOfTrouble(zone ViewZone) backend.Kind {
-	z.outages.mu.Lock()
-	defer z.outages.mu.Unlock()
-	return backend.KindOf(z.outages.unread[zone].why)
-}

@@ -47,7 +47,9 @@ func (z *Lister) Problems() (all []problem.Problem) {
 		for i := range last.Contents {
 			if content := &last.Contents[i]; content.misnamed.records > 0 {
 				message := fmt.Sprintf("view %s, zone %s: %s", content.View.Name, content.Zone, content.misnamed)
-				all = append(all, content.Problem(problem.PrefixDiffers, message))
+				found := content.Problem(problem.PrefixDiffers, message)
+				found.Fix, found.Cause = "set that flag, or run `spokedns takeover`", fmt.Sprintf("names owner %q", z.Registry.Owner())
+				all = append(all, found)
 			}
 		}
 	}

@@ -24,9 +24,9 @@ func Unowned(v config.View, zone string, records []backend.RRset, registry owner
 		mayHaveOwner[host] = true
 	}
 
-	manages := externaldns.ManagedByChart()
+	flags := externaldns.SelectionOfChart()
 	for _, r := range records {
-		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] && (manages == nil || manages(r.Name, r.Type)) {
+		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] && (flags == nil || flags.ManagesRecord(r.Name, r.Type)) {
 			hosts = append(hosts, r.Name)
 		}
 	}

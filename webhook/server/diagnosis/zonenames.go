@@ -1,4 +1,4 @@
-package doctor
+package diagnosis
 
 import (
 	"fmt"
@@ -8,52 +8,48 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
-// checkSpelling warns of requested names that miss a zone of a view by a typing error, in the name or in the zone.
-func (d *doctor) checkSpelling(zones []string, r *report) {
-	if d.cluster == nil {
-		return
-	}
-	_, outside := diagnosis.SortIntoZones(zones, d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()))
-	for _, zone := range slices.Sorted(maps.Keys(outside)) {
-		if names := describe(outside[zone]); zone == "" {
-			r.add(passed, "zones", "the view has no zone for "+names, "")
-		} else {
-			r.add(warning, "zones", "the view has the zone "+zone+", but none for "+names, "correct the zone or these names")
+// checkZoneNames reports a view without zones, and the requested names that miss one of its zones by a typing error, in the name or in
+// the zone.
+func (s *State) checkZoneNames(v config.View, zones []string, rules policy.Parts) []Result {
+	l := lines{view: v.Name}
+	typos, outside := status.NewZoneSpelling(zones), map[string][]string{}
+	var onlyHere []string
+	for host := range s.Rules.RequestedHosts(s.Facts) {
+		if zone, _ := s.Zoning.ZoneOf(s.Views.ByName[v.Name], host); zone == "" {
+			outside[typos.Missed(host)] = append(outside[typos.Missed(host)], host)
+		}
+		isOtherPublisher := func(other config.View) bool { return other.Name != v.Name && rules.IsRequested(other.Name, host) }
+		if zones == nil && rules.IsRequested(v.Name, host) && !slices.ContainsFunc(s.Config.Views, isOtherPublisher) {
+			onlyHere = append(onlyHere, host)
 		}
 	}
-}
 
-// reportMissingZone reports a view that has found no zone at its service. That is only a problem for names that no other view wants.
-func (d *doctor) reportMissingZone(v config.View, r *report) {
-	message := "the view has found no zone; its domainFilter selects " + v.DomainFilter.String()
-	var unpublished []string
-	if d.cluster != nil {
-		rules := d.cluster.Current().Provider().Rules()
-		for host := range d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()) {
-			isOtherPublisher := func(other config.View) bool { return other.Name != v.Name && rules.IsRequested(other.Name, host) }
-			if rules.IsRequested(v.Name, host) && !slices.ContainsFunc(d.file.Views, isOtherPublisher) {
-				unpublished = append(unpublished, host)
+	switch {
+	case zones != nil:
+		for _, zone := range slices.Sorted(maps.Keys(outside)) {
+			if hosts := outside[zone]; zone == "" {
+				l.add(Passed, "zones", "the view has no zone for "+describe(hosts), "")
+			} else {
+				l.add(Warning, "zones", "the view has the zone "+zone+", but none for "+describe(hosts), "correct the zone or these names", hosts...)
 			}
 		}
+	case s.Snapshot == nil: // the zones are unknown
+	case v.ZonesFrom != nil && s.Cluster != nil:
+		l.add(Failed, "zones", whyNoZoneObject(v.ZonesFrom, s.Config.Views, s.Cluster.ZoneObjects),
+			"set zones, or create a DNSZone that zonesFrom selects")
+	case !v.FindsZonesAtService(), s.has(problem.NoZone):
+	case onlyHere == nil: // as for the view of the private zones in most accounts
+		l.add(Passed, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String(), "")
+	default:
+		l.add(Warning, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String()+
+			". No other view publishes "+describe(onlyHere), problem.FixForMissingZone, onlyHere...)
 	}
-	if len(unpublished) == 0 {
-		r.add(passed, "zones", message, "")
-		return
-	}
-	r.add(warning, "zones", message+". No other view publishes "+describe(unpublished), fixForMissingZone)
-}
-
-const fixForMissingZone = "correct the domainFilter or the backend, or set parentZones if the domains are parts of a zone"
-
-// whyNoZone describes a view without zones.
-func (d *doctor) whyNoZone(v config.View) string {
-	if v.ZonesFrom == nil || d.cluster == nil {
-		return "no zone of the view was found"
-	}
-	return whyNoZoneObject(v.ZonesFrom, d.file.Views, d.cluster.ZoneObjects())
+	return l.all
 }
 
 // whyNoZoneObject describes the DNSZones that a view without zones selects in vain, and those that it could select.
@@ -74,11 +70,6 @@ func whyNoZoneObject(from *zonesource.From, views []config.View, objects []zones
 
 // maxUnusedNamed is the number of DNSZones that whyNoZoneObject names for each reason.
 const maxUnusedNamed = 3
-
-// unusedZoneObjects returns the DNSZones that no view selects.
-func (d *doctor) unusedZoneObjects() []zonesource.Object {
-	return unselected(d.file.Views, d.cluster.ZoneObjects())
-}
 
 // unselected returns the objects that the zonesFrom of no view selects. Other labels would not help one that a view selects and ignores.
 func unselected(views []config.View, objects []zonesource.Object) []zonesource.Object {

@@ -1,4 +1,4 @@
-package doctor
+package diagnosis
 
 import (
 	"slices"
@@ -14,8 +14,8 @@ func (z *zone) checkHidden() {
 		if delegation.Type != "NS" || delegation.Name == z.zone {
 			continue
 		}
-		if hidden := z.requested(namesHiddenBy(delegation, z.records)); len(hidden) > 0 {
-			z.add(warning, "zones", "the NS records of "+delegation.Name+" hide "+describe(hidden),
+		if hidden := z.requestedBelow(delegation); len(hidden) > 0 {
+			z.add(Warning, "zones", "the NS records of "+delegation.Name+" hide "+describe(hidden),
 				"add the delegated zone to a view, or use other names. Only delete these NS records if the delegation is no longer in use")
 		}
 	}
@@ -24,20 +24,24 @@ func (z *zone) checkHidden() {
 // checkChildZones warns of requested names that belong into the zone of a DNSZone which no view selects. A server that has both zones
 // answers from the child, also without NS records in the parent.
 func (z *zone) checkChildZones() {
-	if z.cluster == nil {
+	if z.Cluster == nil {
 		return
 	}
-	for _, o := range z.unusedZoneObjects() {
+	for _, o := range unselected(z.Config.Views, z.Cluster.ZoneObjects) {
 		child, err := backend.Name(o.Zone)
 		if err != nil || child == z.zone || !backend.InZone(child, z.zone) {
 			continue
 		}
 		delegation := backend.RRset{Key: backend.Key{Name: child}}
-		if hidden := z.requested(namesHiddenBy(delegation, z.records)); len(hidden) > 0 {
-			z.add(warning, "zones", "on servers with both zones, DNSZone "+o.Namespace+"/"+o.Name+" ("+child+") hides "+describe(hidden),
+		if hidden := z.requestedBelow(delegation); len(hidden) > 0 {
+			z.add(Warning, "zones", "on servers with both zones, DNSZone "+o.Namespace+"/"+o.Name+" ("+child+") hides "+describe(hidden),
 				"give it the labels that the view's zonesFrom selects, or delete it")
 		}
 	}
+}
+
+func (z *zone) requestedBelow(delegation backend.RRset) []string {
+	return slices.DeleteFunc(namesHiddenBy(delegation, z.records), func(host string) bool { return !z.isRequested(host) })
 }
 
 // namesHiddenBy returns the names with addresses at or below a delegation, except for its glue.

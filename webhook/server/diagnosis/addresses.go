@@ -1,4 +1,4 @@
-package doctor
+package diagnosis
 
 import (
 	"net/netip"
@@ -12,17 +12,17 @@ import (
 func (z *zone) checkAddresses() {
 	found := finding.Summary{}
 	for _, r := range z.records {
-		allowed := z.rules.Allowed(z.view, false, r.Type, r.Values)
+		allowed := z.Rules.Allowed(z.view, false, r.Type, r.Values)
 		if len(allowed) == len(r.Values) {
 			continue
 		}
 		for _, value := range r.Values {
 			address, _ := netip.ParseAddr(value)
 			if !slices.Contains(allowed, value) && !address.IsLoopback() { // many zones have a name for localhost
-				found.Add(r.Name+" ("+value+")", "the view only allows addresses: "+strings.Join(z.View.Addresses, ", "))
+				found.Add(r.Name+" ("+value+")", "the view only allows addresses: "+strings.Join(z.settings.Addresses, ", "))
 			}
 		}
 	}
-	z.addAll(warning, "zones", found,
+	z.warnOf("zones", found,
 		"correct the view's addresses, or the record: in the zone, in its DNSRecord, or in the nameServers of the DNSZone")
 }

@@ -1,4 +1,4 @@
-package doctor
+package diagnosis
 
 import (
 	"slices"
@@ -8,11 +8,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/status/finding"
 )
 
-// checkRecords warns of records that a server accepts, but that clients cannot use.
-func (z *zone) checkRecords() {
-	z.addAll(warning, "records", brokenRecords(z.zone, z.records), "correct the record, or the object or rule that requests it")
-}
-
 // zoneIndex has what the records of a zone say about the targets of other records.
 type zoneIndex struct {
 	zone    string
@@ -20,7 +15,7 @@ type zoneIndex struct {
 	aliases map[string]string // the target of each CNAME, by name
 }
 
-// brokenRecords returns the mistakes that a zone shows by itself.
+// brokenRecords returns the records that a server accepts, but that clients cannot use.
 func brokenRecords(zone string, records []backend.RRset) finding.Summary {
 	index := zoneIndex{zone: zone, exists: map[string]bool{}, aliases: map[string]string{}}
 	for _, r := range records {

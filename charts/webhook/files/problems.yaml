@@ -1,0 +1,23 @@
+# The kinds of problems of each alert. "make generate" writes this file from webhook/view/problem.
+SpokednsCertificateExpires: CertificateExpires
+SpokednsChangesRepeat: ChangesRepeat
+SpokednsClusterLost: ClusterLost
+SpokednsConfigurationRefused: ConfigurationRefused
+SpokednsDegraded: Degraded
+SpokednsDeletionsRefused: DeletionsRefused
+SpokednsDenied: AccessDenied
+SpokednsEndpointsRefused: RecordsRefused
+SpokednsErrors: RequestsFail|ChangesRefused
+SpokednsFailoverFails: FailoverFailed|FailoverPutOff
+SpokednsFailoverIncomplete: FailoverIncomplete
+SpokednsNamesFailing: NamesFailing
+SpokednsNamesLeftAlone: NamesLeftAlone
+SpokednsNamesWait: NamesHeld
+SpokednsNotSynced: ExternalDNSSilent
+SpokednsOwnerSilent: OwnerSilent
+SpokednsSiteAddressFallback: SiteAddressFallback
+SpokednsSiteAddressUnknown: SiteAddressUnknown
+SpokednsTargetAddressUnknown: TargetAddressUnknown
+SpokednsThrottled: Throttled
+SpokednsViewStopped: ZoneUnreadable|ChangesFail|ObjectsUnreadable|SynchronizationFails
+SpokednsZonesWait: ZoneWaits

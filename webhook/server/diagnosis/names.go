@@ -1,0 +1,182 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+)
+
+// nameGroup is the rows that have the same cause. Its Result has no message yet.
+type nameGroup struct {
+	Result
+	example     status.Row
+	why         string // the cause, as the example has it
+	isExplained bool   // a problem is the cause
+}
+
+// names is the result of checkNames.
+type names struct {
+	problems   []*nameGroup
+	others     []Result        // the names that are excluded on purpose, and the number in each state
+	isTaken    map[string]bool // the hosts whose rows say that others have them
+	arePending bool            // some wait, although nothing stops the webhook
+}
+
+// checkNames groups the rows by their causes.
+func (s *State) checkNames() (found names) {
+	if s.Rows == nil {
+		return found
+	}
+	found.isTaken = map[string]bool{}
+	counts, groups := map[status.State]int{}, map[string]*nameGroup{}
+	for row := range s.Rows {
+		g := s.groupOf(row)
+		if g == nil || g.Status == Passed {
+			counts[row.State]++
+		}
+		if g == nil {
+			continue
+		}
+		if row.State == status.LeftAlone || row.State == status.Refused {
+			found.isTaken[row.Host] = true
+		}
+		found.arePending = found.arePending || row.State == status.Waiting && g.Check == "names" && s.isWorking(g.View)
+		// The key is the same for "a.org is paused" and "b.org is paused".
+		cause := strings.NewReplacer(row.Object.String(), "", cmp.Or(row.Host, "\x00"), "").Replace(g.why)
+		key := fmt.Sprint(g.Status, row.Reason, cause)
+		if first := groups[key]; first == nil {
+			groups[key], found.problems = g, append(found.problems, g)
+		} else if first.Hosts = append(first.Hosts, g.Hosts...); row.Compare(first.example) < 0 {
+			g.Hosts = first.Hosts
+			*first = *g
+		}
+	}
+	slices.SortFunc(found.problems, func(a, b *nameGroup) int { return a.example.Compare(b.example) })
+	found.problems = slices.DeleteFunc(found.problems, func(g *nameGroup) bool {
+		if g.Status == Passed {
+			found.others = append(found.others, g.line())
+		}
+		return g.Status == Passed
+	})
+
+	var numbers []string
+	for _, state := range status.RowStates() {
+		if counts[state] > 0 {
+			numbers = append(numbers, fmt.Sprint(counts[state], " ", state.Text()))
+		}
+	}
+	if len(numbers) > 0 && !s.RunsOnCopies {
+		found.others = append(found.others, Result{Status: Passed, Check: "names", Message: strings.Join(numbers, ", ")})
+	}
+	return found
+}
+
+// groupOf returns the group of a single row, or nil if there is nothing to say about it.
+func (s *State) groupOf(row status.Row) *nameGroup {
+	g := &nameGroup{Result: Result{Status: Warning, Check: "names"}, example: row, why: row.Why}
+	g.Hosts = []string{cmp.Or(row.Host, row.Object.String())}
+	if i := slices.IndexFunc(row.Views, func(v status.RowView) bool { return v.State == row.State }); i >= 0 {
+		g.View, g.Zone = row.Views[i].View, row.Views[i].Zone
+	}
+	isRequested := row.Object.Kind != "" && !row.IsFormer
+	switch cause := s.causeOf(row); {
+	case row.State == status.Outside && cause.Kind == finding.Mistake:
+		g.why = cause.Reason
+	case row.State == status.Outside && (!row.IsProblem || row.Reason == report.OutsideZones):
+		return nil // checkZoneNames counts them for each zone that they miss
+	case cause.Kind == finding.Flag, cause.Kind == finding.MissingFlag:
+		g.Check, g.why, g.Fix = "flags", cause.Reason, "unless that is intended, change the flag"
+	case row.State == status.Failed: // only this is the installation's fault
+		g.Status = Failed
+	case row.State == status.Waiting && !s.isWorking(g.View) && !problem.IsStopped(s.Health.Problems):
+		g.why = cause.Reason // without it, the line about the synchronization or the dry run says why
+		if !cause.IsCause() || cause.Kind.IsExclusion() {
+			return nil
+		}
+	case row.IsProblem:
+	case cause.Kind.IsExclusion(), row.Reason == report.Doubtful && row.State != status.Published:
+		g.Status = Passed
+	case row.State == status.Held, row.State == status.Waiting: // the person who runs doctor does not wait for a minute
+	case isRequested && (row.State == status.Unasked || row.State == status.Leaving) && !s.DryRun:
+	case row.Reason == report.Doubtful:
+		g.Status = Passed
+	default:
+		return nil
+	}
+	return g
+}
+
+// causeOf returns what keeps external-dns from publishing a name of an object, or only some of its records.
+func (s *State) causeOf(row status.Row) finding.Finding {
+	if s.Facts == nil || row.IsFormer || row.State == status.Dropped || s.Facts.ByRef(row.Object) == nil {
+		return finding.Finding{}
+	}
+	evidence := finding.Reported
+	if !slices.ContainsFunc(row.Views, func(v status.RowView) bool { return len(v.Records) > 0 }) {
+		evidence = finding.Unreported
+	}
+	return s.Examiner.Why(s.Facts.ByRef(row.Object), row.Host, evidence)
+}
+
+// isWorking reports whether the next synchronization should change the names of a view.
+func (s *State) isWorking(view string) bool {
+	waits := func(p problem.Problem) bool {
+		return (p.View == "" || p.View == view) && slices.Contains(p.Kind.Definition().Names, string(report.Pending))
+	}
+	return !s.DryRun && s.HasSynchronized() && !slices.ContainsFunc(s.Health.Problems, waits)
+}
+
+// isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
+func (g *nameGroup) isAffectedBy(p problem.Problem) bool {
+	ofState := map[status.State]report.Reason{
+		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
+		status.LeftAlone: report.LeftAlone,
+	}
+	reason := cmp.Or(g.example.Reason, ofState[g.example.State]) // a name without an object has no Event
+	isInView := p.View == "" || g.example.In(p.View) != nil
+	return g.Fix == "" && isInView && slices.Contains(p.Kind.Definition().Names, string(reason))
+}
+
+func (g *nameGroup) line() Result {
+	row, line := g.example, g.Result
+	slices.Sort(line.Hosts)
+	line.Hosts = slices.Compact(line.Hosts)
+	subject := cmp.Or(row.Host, row.Object.String())
+	if row.Host != "" && row.Object.Kind != "" && !strings.Contains(g.why, row.Object.String()) {
+		subject += " of " + row.Object.String()
+	}
+	if len(line.Hosts) > 1 {
+		subject = fmt.Sprintf("%d names, such as %s", len(line.Hosts), subject)
+	}
+	if line.Message = subject + ": " + g.why; line.Fix == "" && line.Status != Passed && row.State != status.Published {
+		line.Message = subject + ": " + row.State.Text() + ": " + g.why
+	}
+	switch {
+	case line.Status == Passed || line.Fix != "":
+	case row.Host == "" || row.State == status.Outside || strings.Contains(row.Host, "/"): // explain cannot say more
+		line.Fix = "correct the object"
+	default:
+		line.Fix = adviceToExplain(row.Host)
+	}
+	return line
+}
+
+func adviceToExplain(host string) string {
+	return "`spokedns explain " + shell.Quote(host) + "` has the details"
+}
+
+// describe returns the number of different names, and an example.
+func describe(names []string) string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) == 1 {
+		return "1 name, " + names[0]
+	}
+	return fmt.Sprintf("%d names, such as %s", len(names), names[0])
+}

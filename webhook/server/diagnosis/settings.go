@@ -1,0 +1,83 @@
+package diagnosis
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+)
+
+const doubtFix = "correct that setting, unless it is intended"
+
+// RestoreRoles is the advice for a missing permission.
+const RestoreRoles = "An upgrade of the release restores its roles and their bindings"
+
+// checkSettings reports the settings that are valid, and probably mistakes.
+func (s *State) checkSettings() []Result {
+	var l lines
+	for _, doubt := range s.Config.Doubts() {
+		l.add(Warning, "rules", doubt.Error(), doubtFix)
+	}
+	if doubt := ownership.DoubtfulID(ownership.New(s.Config.ExternalDNS).Owner()); doubt != "" && !s.has(problem.OwnerIDDoubtful) {
+		l.add(Warning, "owners", doubt, "")
+	}
+	if s.Cluster == nil {
+		l.add(Skipped, "objects", "no cluster is configured, so permissions and targets are not checked", "")
+		return l.all
+	}
+
+	s.checkPermissions(&l)
+	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Addresses)) {
+		if addresses := s.Cluster.Addresses[name]; len(addresses) > 0 {
+			l.add(Passed, "target", name+" has "+strings.Join(addresses, ", "), "")
+		} else {
+			l.add(Failed, "target", name+": it has no address", "check that its ipcontroller detects one of this family (docs/wan-ip.md)")
+		}
+	}
+	if s.NotReady != "" { // the following needs all objects
+		return l.all
+	}
+	rules := s.Config.Policy()
+	for _, unused := range rules.UnusedTargets(s.Facts) {
+		l.add(Warning, "target", unused.Error(), doubtFix)
+	}
+	for _, value := range rules.Misspelled(s.Facts) {
+		if !s.mentions(value.Problem()) {
+			l.add(Warning, "rules", value.Problem(), "correct the rule or the objects, unless the value is meant for objects that do not exist yet")
+		}
+	}
+	return l.all
+}
+
+// mentions reports whether a problem has a text, which both have from the same source.
+func (s *State) mentions(text string) bool {
+	return slices.ContainsFunc(s.Health.Problems, func(p problem.Problem) bool { return strings.Contains(p.Message, text) })
+}
+
+// checkPermissions also reports the kinds whose changes nobody has missed yet.
+func (s *State) checkPermissions(l *lines) {
+	var read []string
+	for _, r := range s.Cluster.Resources {
+		switch {
+		case r.State == watch.Synced:
+			name, _, _ := strings.Cut(r.Resource, ".")
+			read = append(read, name)
+		case r.State == watch.Forbidden && !s.mentions(r.Reason):
+			l.add(Failed, "objects", r.Reason,
+				"allow the webhook to get, list and watch "+r.Resource+", or limit kubernetes.kinds. "+RestoreRoles)
+		}
+	}
+	if len(read) > 0 {
+		l.add(Passed, "objects", "the webhook can read "+strings.Join(slices.Compact(read), ", "), "")
+	}
+	switch err := s.Cluster.LeaseError; {
+	case err == nil || s.has(problem.ObjectsUnreadable):
+	case s.RunsOnCopies:
+		l.add(Skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
+	default:
+		l.add(Failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+RestoreRoles)
+	}
+}
