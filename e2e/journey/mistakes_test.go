@@ -61,7 +61,7 @@ func (s *site) mistakesInObjects() []mistake {
 		{"CNAME record points to missing", apply(at("dangling", s.name("missing")))},
 		{"outside the cluster cannot resolve", apply(at("incluster", "front.shop.svc"))},
 		{"no Gateway accepts it", apply(httpRoute{name: "route", gateway: "missing", hosts: []string{"route"}, refused: true})},
-		{"the final dot", apply(record("_sip._udp", "SRV", "1 1 1 sip.example.net"))},
+		{"requested type MX", apply(record("inbox", "MX", "10 mail.example.net"))},
 	}
 }
 
