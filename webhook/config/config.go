@@ -185,7 +185,7 @@ func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) set
 	tree, err := parse(src)
 	if syntax, ok := errors.AsType[*yaml.SyntaxError](err); ok {
 		// The error's own text quotes lines of the file, which can have secrets.
-		pos, want := syntax.Token.Position, "not valid YAML: "+yamltext.Explain(syntax.Message)
+		pos, want := syntax.Token.Position, "not valid YAML: "+syntax.Message
 		return nil, Mistakes{{Setting: &setting.Error{Want: want}, File: name, Line: pos.Line, Column: pos.Column}}
 	}
 	if err != nil {
