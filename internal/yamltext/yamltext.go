@@ -8,7 +8,7 @@ package yamltext
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -30,13 +30,14 @@ func Parse(text []byte) (*ast.File, error) {
 	}
 	const withoutComments parser.Mode = 0
 	file, err := parser.Parse(tokens, withoutComments)
-	if syntax, ok := errors.AsType[*yaml.SyntaxError](err); ok && strings.HasPrefix(syntax.Message, "invalid header option") {
-		// The parser's message quotes the rest of the line, which may be a secret.
-		syntax.Message = "a value that begins with | or > must be in quotes, or continue on the next line"
+	if syntax, ok := errors.AsType[*yaml.SyntaxError](err); ok {
+		syntax.Message = Explain(syntax.Message, text, syntax.Token.Position.Line)
 	}
 	if err != nil {
 		return nil, err
 	}
+	// The parser makes a document of a directive such as %YAML.
+	file.Docs = slices.DeleteFunc(file.Docs, func(d *ast.DocumentNode) bool { return d.Body != nil && d.Body.Type() == ast.DirectiveType })
 	return file, checkAliases(file)
 }
 
@@ -56,20 +57,3 @@ type TooComplex struct {
 
 // Error returns the line and the advice.
 func (e *TooComplex) Error() string { return fmt.Sprintf("line %d: too complex: %s", e.Line, e.Want) }
-
-// Explain adds to a parser's error what is usually wrong: a tab or the indentation.
-func Explain(message string) string {
-	for _, m := range []struct{ message, hint string }{
-		{"cannot start any token", "a line must be indented with spaces, not with tabs"},
-		{"found a tab character", "a line must be indented with spaces, not with tabs"},
-		{"not allowed in this context", "the settings of one mapping must begin in the same column"},
-		{"did not find expected", "the settings of one mapping must begin in the same column"},
-		{"non-map value is specified", "write a colon and a space between a setting and its value"},
-		{"could not find expected", "a colon or a quote may be missing"},
-	} {
-		if strings.Contains(message, m.message) {
-			return message + ": " + m.hint
-		}
-	}
-	return message
-}

@@ -30,7 +30,25 @@ func problems(in manifest.Input) (count int, found []string) {
 func TestProblems(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"no YAML": {
-			"a: b\nc: d: e\n", "stdin:2: mapping values are not allowed in this context: the settings of one mapping must begin in the same column",
+			"a: b\nc: d: e\n", "stdin:2: mapping values are not allowed in this context: a value with a colon and a space must be in quotes",
+		},
+		"indented too far": {
+			"a: b\n c: d\n", "stdin:2: mapping values are not allowed in this context: the settings of one mapping must begin in the same column",
+		},
+		"indented too little": {
+			"a:\n  b: c\n\n d: e\n", "stdin:4: did not find expected key: the settings of one mapping must begin in the same column",
+		},
+		"text after quotes": {"a:\n  b: 'c' d\n", "stdin:2: did not find expected key"},
+		"a missing colon":   {"spec\n  b: c\n", "stdin:2: mapping values are not allowed in this context"},
+		"a fence": {
+			"```yaml\na: b\n```\n", "stdin:1: found character that cannot start any token: remove the fence (```) of Markdown",
+		},
+		"an at sign": {
+			"a:\n  b: @shop\n", "stdin:2: found character that cannot start any token: a value that begins with @, % or ` must be in quotes",
+		},
+		"a wildcard": {
+			"a:\n- host: *.example.org\n",
+			"stdin:2: did not find expected alphabetic or numeric character: a value that begins with * or & must be in quotes",
 		},
 		"a tab": {
 			"# for the shop\n\nspec:\n\ta: b\n",

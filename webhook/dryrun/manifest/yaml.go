@@ -55,10 +55,12 @@ func toJSON(text []byte) (converted []byte, warning, err *yamlError) {
 	}
 	err = &yamlError{unknownLine, strings.TrimPrefix(lenientErr.Error(), "yaml: ")}
 	if found := errorLine.FindStringSubmatch(err.what); found != nil {
-		line := lineIndex(found[1])
-		*err = yamlError{line, strings.TrimPrefix(err.what, found[0])}
+		*err = yamlError{lineIndex(found[1]), strings.TrimPrefix(err.what, found[0])}
+		if err.what == "did not find expected key" || err.what == "did not find expected '-' indicator" {
+			err.line++ // the library counts these lines from 0
+		}
 	}
-	err.what = yamltext.Explain(err.what)
+	err.what = yamltext.Explain(err.what, text, err.line+1)
 	if bytes.Contains(text, []byte("{{")) {
 		err.what = templateProblem
 	}
