@@ -75,7 +75,7 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 		i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == e.key })
 		if i < 0 {
 			names := fieldNames(fields)
-			d.fail(e.pos, join(path, secret.HideAfterName(e.key)), "", "unknown setting"+spelling.Suggest(e.key, names))
+			d.fail(e.pos, join(path, secret.Shown("", e.key)), "", "unknown setting"+spelling.Suggest(e.key, names))
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
 		}

@@ -97,7 +97,7 @@ func encodeField(f Field, v reflect.Value) (any, bool) {
 	if v.IsZero() && f.Default == "" && !isStruct {
 		return nil, false
 	}
-	if f.Secret {
+	if f.Secret || v.Type() == reflect.TypeFor[string]() {
 		return secret.Shown(f.Name, v.String()), true
 	}
 	item := encode(v)
