@@ -23,7 +23,7 @@ const (
 
 var (
 	credentialName      = regexp.MustCompile(`(?i)` + names + `$`)
-	credentialAfterName = regexp.MustCompile(`(?is)(` + names + `[:=\s]\s*)\S.*`)
+	credentialAfterName = regexp.MustCompile(`(?is)((?:^|[\s,;])[^\s/?]*?` + names + `[:=\s]\s*)\S.*`) // not in a path or URL
 	credentialInURL     = regexp.MustCompile(`(?i)` + inURL)
 	credentialInCommand = regexp.MustCompile(`(?i)` + inCommand)
 )
@@ -45,9 +45,4 @@ func hideInCommand(line string) string {
 		return line[:endOfGroup] + Hidden
 	}
 	return line
-}
-
-// HideAfterName hides what follows the name of a credential. If a comma or a colon is missing, a key or a value of YAML contains both.
-func HideAfterName(text string) string {
-	return credentialAfterName.ReplaceAllString(text, "${1}"+Hidden)
 }

@@ -14,13 +14,18 @@ func Named(name string) bool {
 	return credentialName.MatchString(name)
 }
 
-// Shown returns the value of a setting without secrets. The value may be or contain a URL or a command line.
+// Shown returns the value of a setting without secrets. The value may be or contain a URL or a command line. What follows the name of a
+// credential is hidden, too: if a comma or a colon is missing, a key or a value of YAML contains both.
 func Shown(name, value string) string {
-	if Named(name) && value != "" {
+	isSecret := Named(name) || fileSetting.MatchString(name) && !isPath(value)
+	if isSecret && value != "" {
 		return Hidden
 	}
-	return hideInCommand(HideInURLs(hideLogin(value)))
+	return credentialAfterName.ReplaceAllString(HideInText(value), "${1}"+Hidden)
 }
+
+// HideInText returns a text without the credentials in its URLs and command lines. Unlike a value, the text can speak of a password.
+func HideInText(text string) string { return hideInCommand(HideInURLs(hideLogin(text))) }
 
 // hideLogin hides everything between the first colon and the last @, because passwords can contain any character.
 func hideLogin(value string) string {
@@ -31,6 +36,9 @@ func hideLogin(value string) string {
 	scheme := value[:from+1]
 	if strings.HasPrefix(value[from+1:], "//") {
 		scheme += "//"
+	}
+	if credentialAfterName.MatchString(value[from+1 : to+1]) { // the @ is in the value of a credential, and not before a host
+		return scheme + Hidden
 	}
 	return scheme + Hidden + value[to:]
 }

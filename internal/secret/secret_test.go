@@ -1,6 +1,9 @@
 package secret_test
 
 import (
+	"errors"
+	"io/fs"
+	"os"
 	"strings"
 	"testing"
 
@@ -38,6 +41,21 @@ func TestShown(t *testing.T) {
 		{"args", "GANDI_PAT=hush /provider", "GANDI_PAT=(redacted)"},
 		{"args", "curl -H 'Authorization: Bearer hush'", "curl -H 'Authorization: (redacted)"},
 		{"args", "/provider --token-file /etc/token --debug", "/provider --token-file /etc/token --debug"},
+		{"level", "info password: hush", "info password: (redacted)"},
+		{"level", "info password: hush@hush", "info password:(redacted)"},
+		{"url", "https://user:a@example.org password: hush", "https://(redacted)@example.org password: (redacted)"},
+		{"url", "https://example.org/?key=a, token hush", "https://example.org/?key=(redacted) token (redacted)"},
+		{"url", "https://example.org,password:hush", "https://example.org,password:(redacted)"},
+		{"url", "https://x-access-token:hush@example.org", "https://(redacted)@example.org"},
+		{"server", "dns:53 password: hush@hush", "dns:(redacted)"},
+		{"secretFile", "/etc/credentials/Bind/secret", "/etc/credentials/Bind/secret"},
+		{"secretFile", "tsig.key", "tsig.key"},
+		{"secretFile", "aHVzaA/aHVzaA==", secret.Hidden},
+		{"secretFile", "/aHVzaAaHVzaA==", secret.Hidden},
+		{"--password-file", "hush", secret.Hidden},
+		{"keyFile", "-----BEGIN PRIVATE KEY-----\nhush", secret.Hidden},
+		{"credentialsFile", `{"private_key_id": "hush"}`, secret.Hidden},
+		{"zoneFile", "zone", "zone"},
 		{"user", "skydns.coredns@example", "skydns.coredns@example"},
 	} {
 		if got := secret.Shown(c.name, c.value); got != c.want {
@@ -69,5 +87,20 @@ func TestClipped(t *testing.T) {
 		if got := secret.Clipped(c.text, c.maxBytes); got != c.want || len(got) > c.maxBytes {
 			t.Errorf("%q, want %q", got, c.want)
 		}
+	}
+}
+
+func TestAnErrorAboutAFileHasOnlyAPath(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for path, isShown := range map[string]bool{"hush": false, strings.Repeat("hush", 100): false, "/none/token": true} {
+		if _, err := secret.ReadFile(path); !errors.Is(err, fs.ErrNotExist) || strings.Contains(err.Error(), path) != isShown {
+			t.Errorf("%s: got %v, want the path in it: %t", path, err, isShown)
+		}
+	}
+	if err := os.WriteFile("Key", []byte("hush"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if content, err := secret.ReadFile("Key"); err != nil || string(content) != "hush" || secret.Shown("secretFile", "Key") != "Key" {
+		t.Errorf("got %q and %v, want an existing file of any name to be read and shown", content, err)
 	}
 }

@@ -34,17 +34,11 @@ const (
 func (e *Error) Error() string {
 	text := e.Want
 	if i := strings.Index(text, "://"); i >= 0 { // a quoted URL can contain a password
-		text = text[:i] + secret.Shown("", text[i:])
+		text = text[:i] + secret.HideInText(text[i:])
 	}
 	text = secret.Clipped(text, maxMessageLength)
 	if e.Value != "" {
-		path := strings.Split(e.Field, ".")
-		name := path[len(path)-1]
-		value := secret.Shown(name, e.Value)
-		if !strings.Contains(value, secret.Hidden) {
-			value = secret.HideAfterName(value)
-		}
-		text = fmt.Sprintf("%q: %s", secret.Clipped(value, maxPartLength), text)
+		text = fmt.Sprintf("%q: %s", secret.Clipped(secret.Shown(e.Field, e.Value), maxPartLength), text)
 	}
 	if e.Field != "" {
 		text = secret.Clipped(cmp.Or(e.Written, e.Field), maxPartLength) + ": " + text

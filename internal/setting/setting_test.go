@@ -42,7 +42,11 @@ func TestErrorsShowNoSecret(t *testing.T) {
 		`caFile: must be a readable file: open https://(redacted)@example.org: no`: {
 			Field: "caFile", Want: "must be a readable file: open https://u:hush@example.org: no",
 		},
-		`must not contain @`: {Want: "must not contain @"},
+		`url: "https://(redacted)@a password: (redacted)": must be https://a, with no password in it`: {
+			Field: "url", Value: "https://u:hush@a password: hush", Want: "must be https://a, with no password in it",
+		},
+		`tsig.secretFile: "(redacted)": must exist`: {Field: "tsig.secretFile", Value: "aHVzaA==", Want: "must exist"},
+		`must not contain @`:                        {Want: "must not contain @"},
 	} {
 		if got := e.Error(); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
@@ -95,12 +96,12 @@ func splitFileErrors(err error) (absent []string, mistakes error) {
 		return nil, nil
 	}
 	path := mistake.Value
-	if !hasFiles(filepath.Dir(path)) {
+	if !hasFiles(filepath.Dir(path)) && secret.Shown(mistake.Field, path) == path { // the secret itself is no absent file
 		return []string{path}, nil
 	}
 	_, statErr := os.Stat(path)
-	if secret := secretOf(path, os.Getenv("SECRET_MOUNTS")); secret != "" && errors.Is(statErr, fs.ErrNotExist) {
-		want := fmt.Sprintf("Secret %s must have the key %s: %s", secret, filepath.Base(path), mistake.Want)
+	if name := secretOf(path, os.Getenv("SECRET_MOUNTS")); name != "" && errors.Is(statErr, fs.ErrNotExist) {
+		want := fmt.Sprintf("Secret %s must have the key %s: %s", name, filepath.Base(path), mistake.Want)
 		return nil, &setting.Error{Field: mistake.Field, Value: path, Want: want}
 	}
 	return nil, mistake
@@ -110,8 +111,8 @@ func splitFileErrors(err error) (absent []string, mistakes error) {
 // spaces.
 func secretOf(file, mounts string) string {
 	for mount := range strings.FieldsSeq(mounts) {
-		if secret, dir, _ := strings.Cut(mount, "="); strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/") {
-			return secret
+		if name, dir, _ := strings.Cut(mount, "="); strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/") {
+			return name
 		}
 	}
 	return ""
@@ -119,9 +120,9 @@ func secretOf(file, mounts string) string {
 
 // describeAbsent formats the message about an absent file.
 func describeAbsent(file, mounts string) string {
-	if secret := secretOf(file, mounts); secret != "" {
+	if name := secretOf(file, mounts); name != "" {
 		return fmt.Sprintf("WARNING: Secret %s does not exist: create it, unless this release does. The webhook starts only when it can read %s",
-			secret, file)
+			name, file)
 	}
 	return file + " was not checked, because it does not exist here"
 }

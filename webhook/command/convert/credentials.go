@@ -29,8 +29,7 @@ func isCredential(flag string) bool {
 
 // hasCredential reports whether a value may contain a credential, in a URL or a command line.
 func hasCredential(value string) bool {
-	needsRedaction := secret.Shown("", value) != value
-	return loginOrQuery.MatchString(value) || needsRedaction
+	return loginOrQuery.MatchString(value) || secret.HideInText(value) != value
 }
 
 // withoutCredentials replaces the credentials in the URLs of a value by a reference.

@@ -1,0 +1,32 @@
+package secret
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+
+	"github.com/spokedns/spokedns/internal/textfile"
+)
+
+var (
+	// fileSetting matches the settings with the path of a secret. Users put the secret itself there by mistake.
+	fileSetting = regexp.MustCompile(`(?i)(?:` + names + `|key|keytab|credentials)[-_]?file$`)
+	// usualPath matches a path that begins at a known folder, or is in lower case and has a folder or an extension.
+	usualPath = regexp.MustCompile(`^(?:(?:\.{0,2}|~)/[\pL\d_./@:$() -]*|[a-z\d_.-]+(?:/[a-z\d_./-]+|\.[a-z]+))$`)
+)
+
+// isPath reports whether a value is the path of a file, and not its content.
+func isPath(value string) bool {
+	_, err := os.Stat(value)
+	return err == nil || usualPath.MatchString(value)
+}
+
+// ReadFile reads a text file with a secret. Its error does not contain a path that may be the secret itself.
+func ReadFile(path string) ([]byte, error) {
+	content, err := textfile.Read(path)
+	if err != nil && !isPath(path) {
+		return nil, fmt.Errorf("%w: must be the path of a file, and not its content", fs.ErrNotExist)
+	}
+	return content, err
+}
