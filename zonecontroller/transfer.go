@@ -7,8 +7,8 @@ import (
 	"net"
 	"slices"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/internal/zonetext"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -26,7 +26,7 @@ type source struct {
 func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]backend.RRset, error) {
 	cfg := rfc2136.Config{Servers: []string{withPort(s.Server)}}
 	if s.TSIGFile != "" {
-		text, err := textfile.Read(s.TSIGFile)
+		text, err := secret.ReadFile(s.TSIGFile)
 		if err != nil {
 			return nil, fmt.Errorf("--tsig-file: %w", err)
 		}

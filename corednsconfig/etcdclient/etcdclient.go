@@ -113,7 +113,7 @@ func keepConnectionError(
 
 // Password returns the content of a password file, without the line end.
 func Password(file string) (string, error) {
-	b, err := textfile.Read(file)
+	b, err := secret.ReadFile(file)
 	return strings.TrimRight(string(b), "\r\n"), err
 }
 

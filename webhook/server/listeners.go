@@ -19,7 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/spokedns/spokedns/internal/httpserver"
-	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/config"
 )
@@ -164,7 +164,7 @@ func readPassword(path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
-	b, err := textfile.Read(path)
+	b, err := secret.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("server.basicAuth.passwordFile: %w", err)
 	}

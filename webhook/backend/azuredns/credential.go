@@ -9,6 +9,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
@@ -116,18 +117,18 @@ func (a Auth) credential(options azcore.ClientOptions, customAuthority bool) (az
 }
 
 func (a Auth) secretCredential(options azcore.ClientOptions, customAuthority bool) (azcore.TokenCredential, error) {
-	secret := a.ClientSecret
+	clientSecret := a.ClientSecret
 	if a.ClientSecretFile != "" {
-		b, err := textfile.Read(a.ClientSecretFile)
+		b, err := secret.ReadFile(a.ClientSecretFile)
 		if err != nil {
 			return nil, &setting.Error{Field: "auth.clientSecretFile", Value: a.ClientSecretFile, Want: "must be a readable file: " + err.Error()}
 		}
-		secret = strings.TrimRight(string(b), "\r\n")
+		clientSecret = strings.TrimRight(string(b), "\r\n")
 	}
-	if secret == "" {
+	if clientSecret == "" {
 		return nil, &setting.Error{Field: "auth.clientSecret", Want: "is missing (or AZURE_CLIENT_SECRET, or auth.clientSecretFile)"}
 	}
-	return azidentity.NewClientSecretCredential(a.TenantID, a.ClientID, secret, &azidentity.ClientSecretCredentialOptions{
+	return azidentity.NewClientSecretCredential(a.TenantID, a.ClientID, clientSecret, &azidentity.ClientSecretCredentialOptions{
 		ClientOptions: options, DisableInstanceDiscovery: customAuthority,
 	})
 }

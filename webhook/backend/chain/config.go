@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
@@ -131,7 +131,7 @@ func (c Config) password() (string, error) {
 	if c.PasswordFile == "" {
 		return c.Password, nil
 	}
-	b, err := textfile.Read(c.PasswordFile)
+	b, err := secret.ReadFile(c.PasswordFile)
 	if err != nil {
 		return "", fmt.Errorf("read the password of user %s: %w", c.Username, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/textfile"
 )
@@ -66,7 +67,7 @@ func Pair(certFile, keyFile string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := textfile.Read(keyFile)
+	key, err := secret.ReadFile(keyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/oauth2/google"
 	"google.golang.org/api/dns/v1"
 
-	"github.com/spokedns/spokedns/internal/textfile"
+	"github.com/spokedns/spokedns/internal/secret"
 )
 
 // source returns the file with the credentials, and the setting that names it, in the order of Google's tools. Both are "" for
@@ -92,7 +92,7 @@ func fromMetadata(ctx context.Context) (*google.Credentials, error) {
 }
 
 func fromFile(ctx context.Context, setting, file string) (*google.Credentials, error) {
-	content, err := textfile.Read(file)
+	content, err := secret.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", setting, err)
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
 
@@ -116,15 +116,15 @@ func isSendable(secret string) bool {
 // authorization returns the Authorization header (https://api.gandi.net/docs/authentication/). Errors are *secretError.
 func (c Config) authorization() (string, error) {
 	read := func(scheme, what, file string) (string, error) {
-		b, err := textfile.Read(file)
+		b, err := secret.ReadFile(file)
 		if err != nil {
 			return "", &secretError{fmt.Errorf("read the %s: %w", what, err)}
 		}
-		secret := strings.TrimSpace(string(b))
-		if secret == "" || !isSendable(secret) {
+		value := strings.TrimSpace(string(b))
+		if value == "" || !isSendable(value) {
 			return "", &secretError{fmt.Errorf("the file %s holds no %s: it must be on one line, without spaces", file, what)}
 		}
-		return scheme + secret, nil
+		return scheme + value, nil
 	}
 	switch {
 	case c.PersonalAccessToken != "":

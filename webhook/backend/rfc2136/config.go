@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/tsig"
@@ -146,13 +146,13 @@ func (t TSIG) key() (*tsig.Key, error) {
 	}
 	encoded := t.Secret
 	if t.SecretFile != "" {
-		b, err := textfile.Read(t.SecretFile)
+		b, err := secret.ReadFile(t.SecretFile)
 		if err != nil {
 			return nil, &setting.Error{Field: "secretFile", Value: t.SecretFile, Want: err.Error()}
 		}
 		encoded = string(b)
 	}
-	secret, err := t.secretOf(encoded)
+	decoded, err := t.secretOf(encoded)
 	if err != nil {
 		return nil, &setting.Error{Field: "secretFile", Value: t.SecretFile, Want: err.Error()}
 	}
@@ -160,7 +160,7 @@ func (t TSIG) key() (*tsig.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tsig.NewKey(name, t.algorithm(), secret)
+	return tsig.NewKey(name, t.algorithm(), decoded)
 }
 
 // Validate reports every wrong setting as a *setting.Error. It does not read the files.

@@ -12,6 +12,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -119,7 +120,7 @@ func (g GSSTSIG) user() (*client.Client, error) {
 
 	password := g.Password
 	if g.PasswordFile != "" {
-		b, err := textfile.Read(g.PasswordFile)
+		b, err := secret.ReadFile(g.PasswordFile)
 		if err != nil {
 			return nil, &setting.Error{Field: "passwordFile", Value: g.PasswordFile, Want: err.Error()}
 		}

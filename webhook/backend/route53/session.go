@@ -20,8 +20,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"golang.org/x/time/rate"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/internal/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
@@ -140,13 +140,13 @@ type accessKey struct{ Config }
 
 // Retrieve implements aws.CredentialsProvider.
 func (a accessKey) Retrieve(ctx context.Context) (aws.Credentials, error) {
-	secret := a.SecretKey
+	key := a.SecretKey
 	if a.SecretFile != "" {
-		b, err := textfile.Read(a.SecretFile)
+		b, err := secret.ReadFile(a.SecretFile)
 		if err != nil {
 			return aws.Credentials{}, fmt.Errorf("read the secret of access key %s: %w", a.AccessKeyID, err)
 		}
-		secret = strings.TrimSpace(string(b))
+		key = strings.TrimSpace(string(b))
 	}
-	return credentials.NewStaticCredentialsProvider(a.AccessKeyID, secret, a.SessionToken).Retrieve(ctx)
+	return credentials.NewStaticCredentialsProvider(a.AccessKeyID, key, a.SessionToken).Retrieve(ctx)
 }
