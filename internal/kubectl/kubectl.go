@@ -8,6 +8,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,7 +23,7 @@ import (
 )
 
 // Config returns the configuration of a client. It uses the first of these that exists: the given kubeconfig, kubectl's own one,
-// ~/.kube/config, and the pod's service account. Without any, the error is program.ErrNoCluster.
+// ~/.kube/config, and the pod's service account. Without any, the error is program.ErrNoCluster. It waits for the login of a plugin.
 func Config(flags program.Kubernetes, userAgent string) (*rest.Config, error) {
 	cfg, _, err := ConfigAndNamespace(flags, userAgent)
 	return cfg, err
@@ -29,6 +31,38 @@ func Config(flags program.Kubernetes, userAgent string) (*rest.Config, error) {
 
 // ConfigAndNamespace is Config, and also returns the namespace of the context.
 func ConfigAndNamespace(flags program.Kubernetes, userAgent string) (cfg *rest.Config, namespace string, err error) {
+	if cfg, namespace, err = load(flags, userAgent); err != nil {
+		return nil, "", err
+	}
+	return cfg, namespace, logIn(cfg)
+}
+
+// IsConfigured reports whether Config finds a cluster. It starts no login.
+func IsConfigured(flags program.Kubernetes) bool {
+	_, _, err := load(flags, "")
+	return err == nil
+}
+
+// logIn runs the plugin of a kubeconfig, whose result client-go keeps for all clients. A plugin can wait for a person at a browser, which
+// must not count against the timeout of the first request.
+func logIn(cfg *rest.Config) error {
+	if cfg.ExecProvider == nil {
+		return nil
+	}
+	withLogin, err := rest.HTTPWrappersForConfig(cfg, unsent{})
+	if err == nil {
+		_, err = withLogin.RoundTrip(&http.Request{URL: &url.URL{}, Header: http.Header{}}) //nolint:bodyclose // it has no body
+	}
+	return err
+}
+
+// unsent is a transport that sends nothing.
+type unsent struct{}
+
+// RoundTrip implements http.RoundTripper.
+func (unsent) RoundTrip(*http.Request) (*http.Response, error) { return &http.Response{}, nil }
+
+func load(flags program.Kubernetes, userAgent string) (cfg *rest.Config, namespace string, err error) {
 	overrides := &clientcmd.ConfigOverrides{CurrentContext: flags.Context}
 	if flags.Kubeconfig == "" {
 		if own := OwnKubeconfig(flags.Context); own != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"k8s.io/client-go/rest"
@@ -84,6 +85,25 @@ func TestALoginWithOIDCIsSupported(t *testing.T) {
 	}
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAPluginLogsInOnceBeforeTheFirstRequest(t *testing.T) {
+	const credential = `{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "a"}}`
+	for script, wantError := range map[string]string{prints(credential): "<nil>", "exit 7": "failed with exit code 7"} {
+		runs := filepath.Join(t.TempDir(), "runs")
+		plugin := write(t, runs+".sh", "#!/bin/sh\necho run >>"+runs+"\n"+script)
+		inPod(t, kubeconfig("home", "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: "+plugin+"}"), "")
+		if !kubectl.IsConfigured(program.Kubernetes{}) {
+			t.Error("no cluster is found")
+		}
+		_, err := kubectl.Config(program.Kubernetes{}, "test")
+		if err == nil {
+			_, err = kubectl.Config(program.Kubernetes{}, "other")
+		}
+		if got, _ := os.ReadFile(runs); string(got) != "run\n" || !strings.Contains(fmt.Sprint(err), wantError) {
+			t.Errorf("got %q and %v, want one run and %s", got, err, wantError)
+		}
 	}
 }
 
