@@ -79,8 +79,7 @@ func (c *Connection) usesCluster(ctx context.Context) bool {
 	case c.Listen != "", inPod && !hasKubernetesFlag && !kubectl.IsSetUp():
 		return false
 	}
-	_, err := c.API()
-	return err == nil && !isInChartPod() && !respondsLocally(ctx)
+	return kubectl.IsConfigured(c.Kubernetes) && !isInChartPod() && !respondsLocally(ctx)
 }
 
 // localAddress is that of the pages in a pod, or with kubectl port-forward.

@@ -26,6 +26,9 @@ func (p *Pod) Exec(ctx context.Context, args []string, stdin io.Reader, stdout, 
 	kubectl := p.kubectl(ctx, slices.Concat(inPod, args)...)
 	var printed bytes.Buffer
 	kubectl.Stdin, kubectl.Stdout, kubectl.Stderr = stdin, stdout, &printed
+	if stdin == nil {
+		kubectl.Stdin = os.Stdin // only for the plugin of a login, which may ask the user
+	}
 	err := kubectl.Run()
 
 	// kubectl adds this line to the messages of a command. It would make a plan with changes look like an error.
