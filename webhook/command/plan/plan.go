@@ -168,6 +168,11 @@ func (opts *flags) simulate(
 	}
 
 	p.Notes = slices.Concat(old.errors, manifestMessages.Notes, settings.Notes, p.Notes)
+	viewsSaySo := settings.Earlier == nil && opts.Output != "markdown" // as in "taken to be empty"
+	if settings.EmptyZones && !viewsSaySo && p.Count(preview.Create) > 0 {
+		p.Notes = append(p.Notes, "the zones were not read, so a new name may already have records there, which external-dns does not "+
+			"replace. To see them, plan with --no-empty-zones and without --diff")
+	}
 	p.InvalidBase = len(old.errors) > 0
 	p.Warnings = slices.Concat(manifestMessages.Warnings, old.changedProviders(settings.Release), p.Warnings)
 	p.SetErrors(manifestMessages.Errors)
