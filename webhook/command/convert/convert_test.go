@@ -255,6 +255,21 @@ func TestConversions(t *testing.T) {
 			manifests: plain("a", "--provider=google --regex-domain-filter=org$"),
 			want:      []string{"domainFilter:{regexInclude:org$}"},
 		},
+		"one instance publishes a source that is added later": {
+			manifests: plain("a", inMemoryFlags+"--ingress-class=a"),
+			want:      []string{"rules:[{action:keep}]", "ingressClasses:[a]"},
+		},
+		"the filters of one instance also apply to a source that is added later": {
+			manifests: plain("a", inMemoryFlags+"--source=gateway-httproute --gateway-name=web --namespace=a,b"),
+			want: []string{"rules:[" +
+				"{action:keep,match:{gateways:[*/web],kinds:[httproute,grpcroute,tlsroute,tcproute,udproute],namespaces:[a,b]}}," +
+				"{action:drop,match:{kinds:[httproute,grpcroute,tlsroute,tcproute,udproute]}}," +
+				"{action:keep,match:{namespaces:[a,b]}},{action:drop}]"},
+		},
+		"with several instances, a source that is added later needs a rule": {
+			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags),
+			want:      []string{"match:{kinds:[ingress]}},{action:drop}", "note: If you add a source later, also add its kind to the rules"},
+		},
 		"one zone twice": {
 			manifests: plain("a", rfc2136Flags+"--rfc2136-insecure --ingress-class=a") +
 				plain("b", rfc2136Flags+"--rfc2136-insecure --txt-owner-id=b"),

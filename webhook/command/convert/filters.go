@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/internal/source"
 )
 
 // convertFilters converts the flags with which an instance of external-dns selects objects and addresses. It sets in.matches and
@@ -33,10 +35,13 @@ func (in *instance) convertFilters(view tree) {
 	}
 }
 
-// matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds.
+// matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds. The
+// matches of a single instance also cover the sources that users add later, so its last one has no kinds.
 func (in *instance) matchesByKind() []tree {
 	ingresses, services, routes, others := tree{}, tree{}, tree{}, tree{}
-	ingresses.set("ingressClasses", in.takeAll("ingress-class"))
+	if classes := in.takeAll("ingress-class"); !in.isAlone() { // otherwise, external-dns has the same filter
+		ingresses.set("ingressClasses", classes)
+	}
 	services.set("serviceTypes", in.takeAll("service-type-filter"))
 	routes.set("gatewayLabelFilter", in.take("gateway-label-filter"))
 	gateway := cmp.Or(in.take("gateway-namespace"), "*") + "/" + cmp.Or(in.take("gateway-name"), "*")
@@ -45,17 +50,21 @@ func (in *instance) matchesByKind() []tree {
 	}
 
 	byFamily := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}
-	for _, source := range in.sources {
-		family, _, _ := strings.Cut(source, "-") // "gateway" for gateway-httproute
+	for _, name := range in.sourcesInRules() {
+		family, _, _ := strings.Cut(name, "-") // "gateway" for gateway-httproute
 		match := others
 		if hasOwnFilter := len(byFamily[family]) > 0; hasOwnFilter {
 			match = byFamily[family]
 		}
-		for _, kind := range in.kindsOf(source) {
+		for _, kind := range source.Named(name).Kinds {
 			match.add("kinds", kind)
 		}
 	}
-	return slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
+	matches := slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
+	if in.isAlone() {
+		delete(others, "kinds")
+	}
+	return matches
 }
 
 // convertRanges sets the view's addresses to the included ranges, or else to all addresses, without the excluded ranges.

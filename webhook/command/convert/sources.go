@@ -1,23 +1,39 @@
 package convert
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/source"
 )
 
-// kindsOf returns the kinds with which a rule selects the objects of a source.
-func (in *instance) kindsOf(name string) []string {
-	kinds := source.Named(name).Kinds
-	if len(kinds) == 0 {
-		in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.",
-			name)
+// isAlone reports whether the instance is the only one, so that all objects that the new external-dns reads are meant for its views.
+func (in *instance) isAlone() bool { return len(in.instances) == 1 }
+
+// sourcesInRules returns the sources whose objects the instance's rules must cover.
+func (in *instance) sourcesInRules() (names []string) {
+	if !in.isAlone() {
+		return in.sources
 	}
-	if name == "gloo-proxy" { // of the unread sources, only this one has annotations for providers
-		in.reportUnreadAnnotations(name)
+	for _, s := range source.All() {
+		names = append(names, s.Name)
 	}
-	return slices.Clone(kinds)
+	return names
+}
+
+// checkSources reports the sources that need more than the values have.
+func (in *instance) checkSources() {
+	for _, name := range in.sources {
+		if len(source.Named(name).Kinds) == 0 {
+			in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.",
+				name)
+		}
+		if name == "gloo-proxy" { // of the unread sources, only this one has annotations for providers
+			in.reportUnreadAnnotations(name)
+		}
+	}
+	if !in.isAlone() {
+		in.notes = appendNew(in.notes, "If you add a source later, also add its kind to the rules of each view that should publish it.")
+	}
 }
 
 // reportUnreadAnnotations reports a source whose objects the webhook does not read. external-dns does not pass on their
