@@ -53,7 +53,8 @@ func (d directive) lostNames(lostZones []string) (found []*Fault) {
 		for _, word := range l.Words {
 			if zone, relation := relatedZone(d.name, word, lostZones); zone != "" {
 				found = append(found, &Fault{File: l.first.file, Line: l.first.line, Reason: Shadow, Text: fmt.Sprintf(
-					"%s: %s %s zone %s, whose queries now go to the upstreams, so this line has no effect", d.name, word, relation, zone,
+					"%s: %s %s zone %s, whose queries now go to the upstreams, so this line no longer applies to that zone",
+					d.name, word, relation, zone,
 				)})
 			}
 		}

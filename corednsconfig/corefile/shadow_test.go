@@ -29,13 +29,23 @@ db.openmcp.test:53 {
 }
 `
 	got := shadowed(t, src, "openmcp.test")
-	const ends = " is in zone openmcp.test, whose queries now go to the upstreams, so this line has no effect"
+	const ends = " is in zone openmcp.test, whose queries now go to the upstreams, so this line no longer applies to that zone"
 	if diff := cmp.Diff([]string{
 		"Corefile:3: rewrite: git.openmcp.test" + ends,
 		`Corefile:4: rewrite: ^(.+)\.apps\.openmcp\.test\.$` + ends,
 		"Corefile:6: hosts: registry.OpenMCP.test." + ends,
 	}, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
+	}
+}
+
+// Whoever reads that a line has no effect deletes it.
+func TestALineThatServesOtherNamesIsOnlyLostForTheZone(t *testing.T) {
+	for _, line := range []string{"forward test 10.9.9.9", "file home.db other.test home.test", "kubernetes cluster.local 10.1.0.0/16"} {
+		got := shadowed(t, ".:53 {\n"+line+"\n}\n", "home.test", "1.10.in-addr.arpa")
+		if len(got) != 1 || !strings.HasSuffix(got[0], "so this line no longer applies to that zone") {
+			t.Errorf("%q: got %q", line, got)
+		}
 	}
 }
 
