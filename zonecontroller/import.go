@@ -37,6 +37,9 @@ func (c importCommand) Run(ctx context.Context, s process.Streams) error {
 	if err != nil {
 		return fmt.Errorf("import: %w", err)
 	}
+	for _, warning := range zonefile.FitTimes(&dnsZone.Spec.SOA) {
+		s.Log.Warn(warning)
+	}
 	consequence := "skipped; the record is kept in DNS"
 	if c.File != "" {
 		consequence = "skipped; the record is missing if the zone is created from these objects"

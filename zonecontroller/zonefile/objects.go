@@ -86,11 +86,11 @@ func checkRecords(
 		for i := range rs {
 			r := &rs[i]
 			fault, isInvalid := faults[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]
-			switch {
+			switch refusal := checkValues(&r.Spec); {
 			case isInvalid:
 				problems[key] = fault.Error()
-			case slices.ContainsFunc(r.Spec.Values, func(v string) bool { return len(v) > v1alpha1.MaxValueLength }):
-				problems[key] = fmt.Sprintf("a value has more than %d characters", v1alpha1.MaxValueLength)
+			case refusal != "":
+				problems[key] = refusal
 			case !set.Same(&want) || set.TTL != want.TTL:
 				problems[key] = fmt.Sprintf("the DNSRecords would publish %q with a TTL of %s", set.Values, set.TTL)
 			}
@@ -134,7 +134,7 @@ func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alp
 	}
 
 	_, faults := content.Zone(z)
-	var errs []error
+	errs := checkLengths(z)
 	for _, f := range faults {
 		errs = append(errs, fmt.Errorf("the zone %s cannot be a DNSZone: %w", zone, f))
 	}
