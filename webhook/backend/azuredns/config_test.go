@@ -81,8 +81,8 @@ func TestErrorsAboutSettings(t *testing.T) {
 			want:   []string{`auth.method: "cli": must be workloadIdentity, managedIdentity, clientSecret or clientCertificate`},
 		},
 		{
-			change: func(c *azuredns.Config) { c.Auth.ClientSecret, c.Auth.ClientSecretFile = "s", "f" },
-			want:   []string{`auth.clientSecretFile: "f": set either clientSecret or clientSecretFile, not both`},
+			change: func(c *azuredns.Config) { c.Auth.ClientSecret, c.Auth.ClientSecretFile = "s", "/f" },
+			want:   []string{`auth.clientSecretFile: "/f": set either clientSecret or clientSecretFile, not both`},
 		},
 		{
 			change: func(c *azuredns.Config) { c.Auth.ClientCertificatePassword = "p" },
