@@ -44,3 +44,17 @@ func TestAnInvalidObjectKeepsARecordThatNamesNoObject(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestOnlyARuleThatNeedsTheLostAddressMayStillDropAnObject(t *testing.T) {
+	for rules, want := range map[string]bool{
+		"{match: {ingressClasses: [lan]}, action: drop}":                     true,
+		"{match: {targetCIDRs: [10.0.0.0/8]}, action: drop}":                 false,
+		"{match: {targetCIDRs: [10.0.0.0/8]}, action: keep}, {action: drop}": false,
+	} {
+		record := retention.NewRecord("public", wwwHost, "", "", []string{"10.0.0.1"}, "ingress/a/x", true)
+		got := (situation{rules: rules, objects: "ingress/a/x {pending: true, ingressClass: nginx}"}).parts(t).Review(&record, nil)
+		if got.Cause != retention.ObjectIncomplete || got.Hides(retention.Dropped) == want {
+			t.Errorf("%s: got %+v, want it to be undropped: %t", rules, got, want)
+		}
+	}
+}

@@ -234,6 +234,8 @@ func (rv *review) describeIncluded(o *retention.Object, req *requestInView) {
 	if rv.record.Object == (claim.Ref{}) && req.isOfUnreadableKind() { // only the values can show that the record is its own
 		o.Values = slices.Concat(o.Values, req.possibleTargets())
 	}
+	isDrop := func(possible outcome) bool { return possible.action == Drop }
+	o.IsUndropped = o.Own && o.Result == retention.Wanted && !slices.ContainsFunc(req.ruleOutcomes(earlier, nil), isDrop)
 	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
 	if isHeldWithHost && rv.host.holdReason != "" {
 		o.Ruling = heldBecause(rv.host.holdReason)

@@ -116,6 +116,13 @@ func intentHistories() map[string]*intentHistory {
 		"a confirmed exclusion loses its address": sixIngresses(hidingBy(byLabel, "grafana", "careers", "support", "wiki"), confirmAll,
 			onWiki(removeAddress, "")),
 
+		"a blocked name without an address is made public, and internal again": sixIngresses(onWiki(removeAddress, ""),
+			hidingBy(byLabel, "wiki", "support"), intent{Action: makePublic, Workloads: []string{"support", "wiki"}}, hidingBy(byHostList, "wiki")).
+			where(func(h *intentHistory) {
+				h.Workloads, h.Rewrites, h.Rails.MaxDeleteMin = h.Workloads[3:5], false, 2
+				h.Workloads[0].Namespace, h.Workloads[1].DualStack = "a", true
+			}),
+
 		"one namespace is confirmed":         sixIngresses(blocked, confirmA.thenWaiting(long)),
 		"a confirmation survives a restart":  sixIngresses(blocked, confirmA, restart.thenWaiting(long)),
 		"a confirmation survives the leader": sixIngresses(blocked, confirmA, restart.thenWaiting(long)).where(hasTwoReplicas),

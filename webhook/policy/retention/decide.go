@@ -142,7 +142,7 @@ func longestKept(record *Record, objects []Object) Finding {
 	}
 	for _, o := range objects {
 		if cause := o.causeToKeep(); cause > longest.Cause {
-			longest = Finding{Cause: cause, Ground: o.ground(cause), Reason: o.Reason, Object: o.Ref}
+			longest = Finding{Cause: cause, Ground: o.ground(cause), Reason: o.Reason, Object: o.Ref, IsUndropped: o.IsUndropped}
 		}
 	}
 	return longest

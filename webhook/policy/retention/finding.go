@@ -19,6 +19,7 @@ type Finding struct {
 	HasMoved     bool      // the Cause is NoObjectLeft, and the view excludes the objects that request the name now
 	AwaitedUntil time.Time // until when the record waits for a restore of its object, beyond the delay of its Cause; or zero
 	Drops        Drops     // of Object, if the Cause is ExcludedByRule
+	IsUndropped  bool      // see Object.IsUndropped
 }
 
 // Remaining returns the values that a kept record still has. It does not modify the slice.

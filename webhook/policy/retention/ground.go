@@ -24,8 +24,9 @@ const (
 )
 
 // Hides reports whether an earlier ground may still apply. An incomplete object is not gone, but it may still be filtered out or excluded.
-func (g Ground) Hides(earlier Ground) bool {
-	return g == Undecided || g == Incomplete && slices.Contains([]Ground{Filtered, Dropped, NoAddress, Forbidden, Reverted}, earlier)
+func (f Finding) Hides(earlier Ground) bool {
+	mayApply := earlier == Dropped && !f.IsUndropped || slices.Contains([]Ground{Filtered, NoAddress, Forbidden, Reverted}, earlier)
+	return f.Ground == Undecided || f.Ground == Incomplete && mayApply
 }
 
 // ground returns the ground of a record that the object keeps for a cause.

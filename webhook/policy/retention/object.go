@@ -13,6 +13,7 @@ type Object struct {
 	HasPlaceholder bool
 	IsPaused       bool  // it has the annotation webhook-pause
 	Drops          Drops // only set if it is Own and Excluded
+	IsUndropped    bool  // it is Own, and the view does not drop it, whichever address, Gateway or class it has lost
 }
 
 // State is what the webhook and external-dns know about an object for one host. It is the same in all views.

@@ -128,17 +128,17 @@ func (r *review) endBlocks(candidates []*Candidate) {
 		view string
 		hash uint32
 	}
-	found, mayBeHidden := map[recordInView]retention.Ground{}, map[uint32]bool{}
+	found, mayBeHidden := map[recordInView]retention.Finding{}, map[uint32]bool{}
 	for key := range r.states.keys() {
 		if r.Undecided[Key{View: key.View, Name: key.Name}] {
 			mayBeHidden[hashOf(key)] = true
 		} else if r.requests(key) {
-			found[recordInView{key.View, hashOf(key)}] = retention.Kept
+			found[recordInView{key.View, hashOf(key)}] = retention.Finding{Ground: retention.Kept}
 		}
 	}
 	for _, d := range candidates {
-		found[recordInView{d.View, hashOf(d.Key)}] = d.finding.Ground
-		if d.finding.Ground.Hides(retention.Filtered) {
+		found[recordInView{d.View, hashOf(d.Key)}] = d.finding
+		if d.finding.Hides(retention.Filtered) {
 			mayBeHidden[hashOf(d.Key)] = true
 		}
 	}

@@ -28,6 +28,7 @@ func finding(letter byte) retention.Finding {
 		'f': {Cause: retention.NotSelected, Ground: retention.Filtered, Reason: "filtered"},
 		's': {Cause: retention.NotSelected, Ground: retention.Filtered, Suspicion: "a typing error"},
 		'i': {Cause: retention.ObjectIncomplete, Ground: retention.Incomplete, Reason: "incomplete"},
+		'u': {Cause: retention.ObjectIncomplete, Ground: retention.Incomplete, Reason: "incomplete", IsUndropped: true},
 		'h': {Cause: retention.Held, Reason: "held"},
 		'p': {Cause: retention.Held, Reason: "paused"},
 		'r': {Cause: retention.NoObjectLeft, Ground: retention.Gone, Reason: "awaited", AwaitedUntil: second(600)},
