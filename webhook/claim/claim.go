@@ -132,6 +132,8 @@ type Claim struct {
 	Gateways, Parents []Gateway
 	// OnlyInTLS are the Hosts that an Ingress only has in spec.tls, sorted.
 	OnlyInTLS []string
+	// Left are the Hosts that a Route only has through listeners that it has left, because its status still has their entries, sorted.
+	Left []string
 	// InheritsHosts is true for a Route that names no host, so that its Hosts are those of its listeners.
 	InheritsHosts bool
 	// IsCatchAll is true for an object that has a backend for the hosts that it inherits, or for those in OnlyInTLS.

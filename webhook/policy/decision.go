@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -101,6 +102,8 @@ func (d *Decision) Outcome() string {
 		return what
 	case d.Rule == Refused:
 		what += ", not allowed"
+	case d.Rule == Implied && slices.ContainsFunc(d.Claims, func(c *claim.Claim) bool { return slices.Contains(c.Left, d.Host) }):
+		what += ", the route has moved to another listener"
 	case d.Rule == Implied && strings.HasPrefix(d.Host, "*."):
 		what += ", the wildcard is only under tls or in a listener"
 	case d.Rule == Implied:

@@ -12,7 +12,11 @@ import (
 
 // yields reports whether an object only implies a host, and therefore has no effect on it in any view. Such a wildcard always yields,
 // because it would answer for all other names. Another host is still published as long as no object serves it.
+// The host of a listener that a route has left always yields, too.
 func (r *run) yields(c *claim.Claim, host string) bool {
+	if slices.Contains(c.Left, host) {
+		return true
+	}
 	if !c.Implies(host) || r.policy.fromCertificates {
 		return false
 	}
@@ -36,7 +40,7 @@ func (r *run) yields(c *claim.Claim, host string) bool {
 // serves reports whether an object requests an address for a host, or for a wildcard that covers it, and does not only imply that name.
 func serves(c *claim.Claim, host string) bool {
 	for name, parent := host, host; parent != ""; name = "*." + parent {
-		if c.Requests(name) && !c.Implies(name) && !c.OnlyBeside(name) {
+		if c.Requests(name) && !c.Implies(name) && !c.OnlyBeside(name) && !slices.Contains(c.Left, name) {
 			return true
 		}
 		_, parent, _ = strings.Cut(parent, ".")

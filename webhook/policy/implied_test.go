@@ -43,6 +43,18 @@ func TestACertificateChangesNoAnswer(t *testing.T) {
 	}))
 }
 
+func TestARouteLosesTheNameOfAListenerThatItHasLeft(t *testing.T) {
+	const moved = "httproute/a/x 10.0.0.1 {left: [HOST]}"
+	checkRecords(t, withDefaults(map[string]situation{
+		"it is kept":      {objects: moved, reported: "httproute/a/x 10.0.0.1", says: "moved to another listener"},
+		"it is rewritten": {rules: allToHub, objects: moved, reported: "httproute/a/x 10.0.0.1", says: "moved to another listener"},
+		"a route of another namespace gets it": {
+			objects: moved + "; httproute/b/y 10.0.0.2", reported: "httproute/a/x 10.0.0.1 10.0.0.2", published: "httproute/a/x 10.0.0.1",
+			want: "httproute/b/y 10.0.0.2", omits: "not allowed",
+		},
+	}))
+}
+
 func TestAWildcardIsOnlyPublishedIfItIsServed(t *testing.T) {
 	const wildcard = "*.example.org"
 	for name, test := range map[string]struct {

@@ -147,7 +147,10 @@ func (h *hash) add(texts ...string) *hash {
 }
 
 func (h *hash) addRuling(d *policy.Decision) *hash {
-	h.add(string(d.Action), d.Target)
+	h.add(string(d.Action), d.Target, d.Name)
+	if d.Rule == policy.Implied { // its text depends on the host and the objects
+		h.add(d.Outcome())
+	}
 	maphash.WriteComparable(&h.Hash, d.Rule)
 	if d.Detail != nil {
 		maphash.WriteComparable(&h.Hash, d.Detail.IsLagging)

@@ -121,6 +121,51 @@ func TestRouteFollowsItsGateway(t *testing.T) {
 	waitForHosts(t, w, "httproute/shop/r", noHosts)
 }
 
+// The status of each Route has entries for more references than its spec.
+func TestARouteLeavesTheHostsOfItsFormerListeners(t *testing.T) {
+	const gateway = `apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: edge, namespace: shop}
+spec:
+  gatewayClassName: hub
+  listeners:
+    - {name: old, hostname: old.example.org, port: 80, protocol: HTTP}
+    - {name: secure, hostname: old.example.org, port: 443, protocol: HTTPS}
+    - {name: new, hostname: new.example.org, port: 8080, protocol: HTTP}
+status: {addresses: [{value: 10.0.0.2}]}
+---`
+	to := func(section string) string { return "{name: edge, sectionName: " + section + "}" }
+	for name, test := range map[string]struct {
+		spec, former, want string
+		isPending          bool
+	}{
+		"another listener":             {spec: to("new"), former: to("old"), want: "old.example.org"},
+		"another port":                 {spec: "{name: edge, port: 8080}", former: "{name: edge, port: 80}", want: "old.example.org"},
+		"one listener of all":          {spec: to("new"), former: "{name: edge}", want: "old.example.org"},
+		"a listener with the host":     {spec: to("secure"), former: to("old")},
+		"all listeners":                {spec: "{name: edge}", former: to("old")},
+		"a mistyped listener":          {spec: to("nwe"), former: to("old")},
+		"it is not accepted there yet": {spec: to("new"), former: to("old"), isPending: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			accepted := []string{test.former, test.spec}
+			if test.isPending {
+				accepted = accepted[:1]
+			}
+			c := clusterWithAllKinds(t)
+			before := route("HTTPRoute", "rules: []", noAnnotations, accepted...)
+			c.apply(t, gateway+strings.Replace(before, strings.Join(accepted, ", "), test.spec, 1))
+			w := start(t, c, watch.Keep{})
+			eventually(t, "the hosts", func() string {
+				if got := claimOf(w, "httproute/shop/r"); got == nil || !got.Names("old.example.org") || strings.Join(got.Left, " ") != test.want {
+					return fmt.Sprintf("%+v", got)
+				}
+				return ""
+			})
+		})
+	}
+}
+
 func TestRouteIsUnknownIfItsGatewayIsForbidden(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.forbidden["/apis/gateway.networking.k8s.io/v1/gateways"] = true

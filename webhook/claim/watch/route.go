@@ -197,7 +197,7 @@ func (r *route) claim(s *store) *claim.Claim {
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, byHost.targets)
 	c.Pending = slices.ContainsFunc(c.Hosts, func(host string) bool { return len(byHost.targets[host]) == 0 })
-	c.Unserved = r.unserved(&c)
+	c.Unserved, c.Left = r.unserved(&c), r.leftHosts(s, c.Hosts)
 	r.reader.setWithoutAddress(&c)
 	if !byHost.allHaveClasses(c.GatewayClasses) {
 		c.HostClasses = byHost.classes // only stored if GatewayClasses does not apply to every host
@@ -318,6 +318,31 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 		}
 	}
 	return sortedSet(names)
+}
+
+// leftHosts returns those of the Route's hosts that no reference in its spec leads to. It returns none until each reference is accepted
+// and selects a listener, because a mistyped reference must not cost a name.
+func (r *route) leftHosts(s *store, hosts []string) []string {
+	isOnOneSide := func(p parent) bool { // only in the spec, or only in the status
+		p.accepted = !p.accepted
+		return !slices.Contains(r.parents, p)
+	}
+	if !slices.ContainsFunc(r.parents, isOnOneSide) {
+		return nil
+	}
+	var listeners []listener
+	for _, p := range r.parents {
+		if p.accepted {
+			break
+		}
+		found, _ := s.findParent(p)
+		if found == nil || isOnOneSide(p) || len(r.listeners(s, p, found)) == 0 {
+			return nil
+		}
+		listeners = append(listeners, r.listeners(s, p, found)...)
+	}
+	served := r.servedHosts(listeners)
+	return sortedSet(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return served[host] != nil }))
 }
 
 // hasMatchingHost reports whether a claim has the name as a host or, if the name is a wildcard, a host that it covers.
