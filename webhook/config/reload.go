@@ -58,7 +58,8 @@ func (r *Reloader) Err() error {
 	return r.refused
 }
 
-func (r *Reloader) setRefused(err error) {
+// SetErr sets the result of Err, for a program that applies the file without Run.
+func (r *Reloader) SetErr(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.refused = err
@@ -66,7 +67,6 @@ func (r *Reloader) setRefused(err error) {
 
 type reloadMetrics struct {
 	total     *prometheus.CounterVec
-	success   prometheus.Gauge
 	appliedAt prometheus.Gauge
 }
 
@@ -77,21 +77,25 @@ func (r *Reloader) Register(reg prometheus.Registerer) {
 			Name: "spokedns_config_reload_total",
 			Help: "Contents of the configuration file that were applied (success) or invalid (failure).",
 		}, []string{"result"}),
-		success: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "spokedns_config_last_reload_success",
-			Help: "1 when the current configuration file is applied, 0 when it is invalid and the previous one stays active.",
-		}),
 		appliedAt: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "spokedns_config_last_reload_success_timestamp_seconds",
 			Help: "When the active configuration was applied, in seconds since 1970.",
 		}),
 	}
+	success := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "spokedns_config_last_reload_success",
+		Help: "1 when the current configuration file is applied, 0 when it is invalid and the previous one stays active.",
+	}, func() float64 {
+		if r.Err() != nil {
+			return 0
+		}
+		return 1
+	})
 	// Both series are exported from the start, with the value 0.
 	r.metrics.total.WithLabelValues("success")
 	r.metrics.total.WithLabelValues("failure")
-	r.metrics.success.Set(1)
 	r.metrics.appliedAt.SetToCurrentTime()
-	reg.MustRegister(r.metrics.total, r.metrics.success, r.metrics.appliedAt)
+	reg.MustRegister(r.metrics.total, success, r.metrics.appliedAt)
 }
 
 // Run watches the file until ctx ends. A signal on hangup applies the file at once, even if it has not changed. Run returns an error if
@@ -199,29 +203,25 @@ func (r *Reloader) activate(ctx context.Context, content []byte) error {
 // recordResult stores, logs and counts the result of reading and activating a content.
 func (r *Reloader) recordResult(content []byte, err error) {
 	if errors.Is(err, errForSuccessor) {
-		r.setRefused(nil)
-		r.metrics.success.Set(1)
+		r.SetErr(nil)
 		r.Log.Info("the new configuration is for the pod that replaces this one, and the previous one stays active until then", "file", r.Path)
 		return
 	}
 	if errors.Is(err, errAlreadyActive) {
-		r.setRefused(nil)
-		r.metrics.success.Set(1)
+		r.SetErr(nil)
 		r.Log.Info("the configuration file has the active configuration again", "file", r.Path)
 		return
 	}
 
-	r.setRefused(err)
+	r.SetErr(err)
 	if err != nil {
 		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
 		r.metrics.total.WithLabelValues("failure").Inc()
-		r.metrics.success.Set(0)
 		return
 	}
 
 	r.Applied = content
 	r.metrics.total.WithLabelValues("success").Inc()
-	r.metrics.success.Set(1)
 	r.metrics.appliedAt.SetToCurrentTime()
 	r.Log.Info("new configuration applied", "file", r.Path)
 }

@@ -36,6 +36,12 @@ func (s *Server) reload(ctx context.Context, content []byte, forced bool) error 
 	return s.Use(ctx, f, forced)
 }
 
+// NoteReload stores the result of applying a changed configuration file, if the Server does not watch the file itself.
+func (s *Server) NoteReload(err error) {
+	s.reloader.CompareAndSwap(nil, &config.Reloader{})
+	s.reloader.Load().SetErr(err)
+}
+
 // isForSuccessor reports whether a new pod starts with a configuration. This one reports an invalid one, because that pod cannot.
 func (s *Server) isForSuccessor(content []byte) bool {
 	if !commandline.IsForAnotherPod(content) {

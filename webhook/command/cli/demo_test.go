@@ -126,6 +126,10 @@ func TestDemoFollowsChangedFiles(t *testing.T) {
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
 	d.waitForText(t, `rules.yaml:32:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
 	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
+	page := regexp.MustCompile(`http://\S+/`).FindString(d.screen.String())
+	if _, body := get(t, page); !strings.Contains(body, "previous configuration") || !strings.Contains(body, "rules.yaml:32:17") {
+		t.Errorf("the page does not name the refused line:\n%s", body)
+	}
 
 	// A deleted manifest loses its name, while the invalid shop.yaml still keeps its own.
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {
@@ -147,7 +151,6 @@ func TestDemoFollowsChangedFiles(t *testing.T) {
 	d.edit(t, "shop.yaml", "metadata", "metadata:")
 	d.waitForText(t, "manifests: no errors any more")
 
-	page := regexp.MustCompile(`http://\S+/`).FindString(d.screen.String())
 	eventually(t, "the page has admin.example.org again, and every backend works", func() bool {
 		status, body := get(t, page)
 		return status == http.StatusOK && strings.Contains(body, "admin.example.org") && !strings.Contains(body, "Not working")

@@ -139,6 +139,7 @@ func (s *session) reloadChangedFiles(ctx context.Context) {
 	}
 	if s.rules != nil && s.rules.Changed() {
 		err := s.applyRules(ctx)
+		s.NoteReload(err)
 		s.printErrors("rules", lines(err)...)
 		s.rulesApplied = err == nil
 	}
