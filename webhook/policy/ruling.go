@@ -8,9 +8,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
-// excludedReason is the reason for the record of an object that a rule or an annotation keeps out of a view.
-const excludedReason = "it is not to be published in this view any more"
-
 // addressTypes is the value of retention.Record.Type that stands for A, AAAA and CNAME.
 const addressTypes = ""
 
@@ -35,7 +32,12 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 		}
 	}
 	if current.action == Drop {
-		return retention.Ruling{Result: retention.Excluded, Ground: retention.Dropped, Reason: excludedReason}
+		d := Decision{Host: req.host.name, Action: Drop, Rule: current.rank, Claims: []*claim.Claim{req.claim}}
+		if current.rule != nil {
+			d.Name = current.rule.name
+		}
+		reason := "it is not to be published in this view any more: " + d.Outcome()
+		return retention.Ruling{Result: retention.Excluded, Ground: retention.Dropped, Reason: reason}
 	}
 	return req.view.noAddressLeft()
 }

@@ -427,3 +427,21 @@ func TestAListingIsBehindWhileAZoneIsUnavailable(t *testing.T) {
 		}
 	})
 }
+
+func TestABlockedExclusionNamesItsRule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, onlyPublicAddresses)
+		s.request(ingressesOf("a", 30)...)
+		s.edit = func(c *setup) {
+			onlyPublicAddresses(c)
+			c.views[0].Rules = slices.Insert(c.views[0].Rules, 0, policy.Rule{Name: "all", Match: c.views[0].Rules[0].Match, Action: policy.Drop})
+		}
+		s.reload()
+		runSpokes(time.Minute, s)
+		for _, text := range []string{s.rig.Explain("a0.example.org")[0].Why, fmt.Sprint(s.rig.Health().Stopped)} {
+			if !strings.Contains(text, "drop by rule 1 (all)") || !strings.Contains(text, "revert the edit") {
+				t.Errorf("got %q, want the rule, and the advice to revert it", text)
+			}
+		}
+	})
+}

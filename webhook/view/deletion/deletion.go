@@ -77,7 +77,9 @@ func (t *Tracker) Pending(now time.Time) []Verdict {
 	defer t.mu.RUnlock()
 	all := make([]Verdict, 0, len(t.pending))
 	for key, d := range t.pending {
-		all = append(all, d.verdict(key, now))
+		v := d.verdict(key, now)
+		v.mayBeIgnored = !t.sawDeletion
+		all = append(all, v)
 	}
 	return all
 }

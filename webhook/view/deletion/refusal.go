@@ -56,7 +56,8 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 	} else {
 		refusal.Message += fmt.Sprintf(": that is more than %.0f%% of the records of owner %q%s. Example: %s: %s. "+
 			"The limit is rails.maxDeleteShare. %s",
-			example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace), example.Name, example.finding.Reason, confirmAdvice)
+			example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace), example.Name, example.finding.Reason,
+			adviceFor(example.finding))
 	}
 	return refusal, true
 }

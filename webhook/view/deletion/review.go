@@ -18,7 +18,9 @@ type review struct {
 }
 
 func (r *review) verdict(candidate *Candidate) Verdict {
-	return candidate.verdict(candidate.Key, r.Now)
+	v := candidate.verdict(candidate.Key, r.Now)
+	v.mayBeIgnored = !r.sawDeletion
+	return v
 }
 
 // decide sets the delay and the effect of the limit for each candidate, and stores them.

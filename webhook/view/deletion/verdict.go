@@ -37,13 +37,25 @@ type Verdict struct {
 	// MayBeBlocked means that further deletions can make the limit block this one, unless a user confirms it.
 	MayBeBlocked bool
 
-	at time.Time // when the verdict was made
+	at           time.Time // when the verdict was made
+	mayBeIgnored bool      // external-dns has not requested any deletion yet
 }
 
-const confirmAdvice = "If the deletion is intended, run `spokedns confirm`"
+const (
+	keptByLimit   = ". The record is kept, because too many records would be deleted at once (rails.maxDeleteShare). "
+	confirmAdvice = "If the deletion is intended, run `spokedns confirm`"
+)
 
 // BlockedAdvice follows the reason in the explanation of a deletion that the limit blocks.
-const BlockedAdvice = ". The record is kept, because too many records would be deleted at once (rails.maxDeleteShare). " + confirmAdvice
+const BlockedAdvice = keptByLimit + confirmAdvice
+
+// adviceFor returns what users can do about a blocked deletion.
+func adviceFor(f retention.Finding) string {
+	if f.Cause == retention.ExcludedByRule {
+		return "If it is a mistake, revert the edit of the rules or of the objects. " + confirmAdvice
+	}
+	return confirmAdvice
+}
 
 const policyAdvice = "Check its --policy: upsert-only and create-only never delete. Set --policy=sync, or delete the record by hand"
 
@@ -53,9 +65,12 @@ func (v Verdict) Explanation() string {
 	case v.Action == Block && v.Suspicion != "":
 		return v.Suspicion
 	case v.Action == Block:
-		return v.Reason + BlockedAdvice
+		return v.Reason + keptByLimit + adviceFor(v.Finding)
 	case v.Action == Keep:
 		return v.Reason
+	case v.Action == Wait && v.mayBeIgnored:
+		return fmt.Sprintf("%s. If that does not change, it is deleted at %s, provided that external-dns has --policy=sync",
+			v.Reason, zones.Stamp(v.Until))
 	case v.Action == Wait:
 		return fmt.Sprintf("%s. If that does not change, it is deleted at %s", v.Reason, zones.Stamp(v.Until))
 	case v.IsIgnored:

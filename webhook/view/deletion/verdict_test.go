@@ -37,7 +37,7 @@ func TestWhatAVerdictTellsUsers(t *testing.T) {
 		{Verdict{Action: Delete, Finding: finding('x')}, "dropped", false, false},
 		{Verdict{Action: Wait, Finding: finding('g'), Until: second(30)}, "it is deleted at 2030-01-01 00:00:30 UTC", false, false},
 		{Verdict{Action: Block, Finding: finding('g')}, "run `spokedns confirm`", false, true},
-		{Verdict{Action: Block, Finding: finding('x')}, "run `spokedns confirm`", true, true},
+		{Verdict{Action: Block, Finding: finding('x')}, "revert the edit of the rules or of the objects. " + confirmAdvice, true, true},
 		{Verdict{Action: Block, Finding: finding('s')}, "a typing error", false, true},
 		{Verdict{Action: Delete, Finding: finding('x'), IsIgnored: true}, "delete the record by hand", true, false},
 		{Verdict{Action: Keep, Finding: finding('c')}, "cloned", false, true},
@@ -46,6 +46,17 @@ func TestWhatAVerdictTellsUsers(t *testing.T) {
 		v := c.verdict
 		if !strings.HasSuffix(v.Explanation(), c.explanation) || v.IsLeftOver() != c.isLeftOver || v.NeedsConfirmation() != c.needsConfirmation {
 			t.Errorf("%+v: got %q, %t and %t", c, v.Explanation(), v.IsLeftOver(), v.NeedsConfirmation())
+		}
+	}
+}
+
+func TestADeletionIsOnlyPromisedOnceExternalDNSHasRequestedOne(t *testing.T) {
+	for history, want := range map[string]string{"upsert-only, 0 g": "has --policy=sync", "0 g, 1 g": "00:00:30 UTC"} {
+		s := play(t, history)
+		for _, v := range []Verdict{s.reviewed[0].Verdict, s.Pending(s.in.Now)[0]} {
+			if !strings.HasSuffix(v.Explanation(), want) {
+				t.Errorf("%s: got %q, want it to end with %q", history, v.Explanation(), want)
+			}
 		}
 	}
 }
