@@ -160,7 +160,7 @@ func (req *requestInView) isSubjectTo(e *danglingEdit) bool {
 }
 
 // hasEditedTarget reports whether an outcome gives the object no address because of a dangling edit, and stores that edit.
-func (req *requestInView) hasEditedTarget(o *outcome) bool {
+func (req *requestInView) hasEditedTarget(o *outcome) (found bool) {
 	for i := range req.host.run.danglingEdits {
 		e := &req.host.run.danglingEdits[i]
 		if !e.IsOfTarget() || !req.isSubjectTo(e) {
@@ -168,12 +168,11 @@ func (req *requestInView) hasEditedTarget(o *outcome) bool {
 		}
 		edited := &req.view.rules[e.Rule.Index]
 		hasItsTarget := o.rule == edited || o.action == Rewrite && o.answer == edited.answer // an annotation can name the target, too
-		if hasItsTarget && !req.hasAllowedAddress(o) {
-			req.danglingEdit = e
-			return true
+		if hasItsTarget && (!found || o.rule == edited) && !req.hasAllowedAddress(o) {
+			req.danglingEdit, found = e, true
 		}
 	}
-	return false
+	return found
 }
 
 // suspicionOf describes the dangling edit of externalDNSFilters that may be the cause of a finding, or returns "".

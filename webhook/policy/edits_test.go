@@ -64,7 +64,7 @@ func problemsAfter(t rapid.TB, configurations ...string) string {
 func problemsOf(dangling []ruleedit.Dangling) string {
 	var problems []string
 	for _, d := range dangling {
-		problems = append(problems, strings.TrimPrefix(d.Problem(), "views[0].rules[0].match."))
+		problems = append(problems, strings.TrimPrefix(d.Problem(), "rule 1 of view public: match."))
 	}
 	return strings.Join(problems, "; ")
 }
@@ -202,7 +202,8 @@ func TestMisspelledValuesAreFoundWithoutEarlierRules(t *testing.T) {
 func TestAMisspelledValueIsNamedAsTheUserWroteIt(t *testing.T) {
 	c := keeping(t, misspelledClass)
 	c.Spelling = func(path string) string { return strings.Replace(path, "views[0]", "config.views.public", 1) }
-	if got, want := problemsOf(c.Misspelled(shopAndWiki())), "config.views.public.rules[0].match."+classProblem; got != want {
+	const want = "rule 1 of view public: config.views.public.rules[0].match." + classProblem
+	if got := problemsOf(c.Misspelled(shopAndWiki())); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -44,8 +44,7 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 func isOfOtherKinds(field string, req *request) bool {
 	isOfClasses := field == "ingressClasses" && req.claim.Kind != "ingress"
 	isOfGateways := strings.HasPrefix(field, "gateway") && slices.Contains([]string{"ingress", "service", "crd"}, req.claim.Kind)
-	actual, _ := shownValues(req, field)
-	return field == "kinds" || (isOfClasses || isOfGateways) && len(actual) == 0
+	return field == "kinds" || (isOfClasses || isOfGateways) && len(valuesOf(req.claim, field)) == 0
 }
 
 // describeMatch describes the fields of a rule.
@@ -72,7 +71,7 @@ func mismatch(r ruleedit.Rule, req *request, host string) (field, why string) {
 			continue
 		}
 		text := "it requires " + c.Field + " " + strings.Join(r.Values(c.Field), ", ")
-		if actual, isShown := shownValues(req, c.Field); isShown {
+		if actual, isShown := shownValues(req, c.Field, compileSelection(onlyThisField)); isShown {
 			text += ", but the object has " + cmp.Or(strings.Join(actual, ", "), "none")
 		}
 		return c.Field, text
@@ -80,9 +79,16 @@ func mismatch(r ruleedit.Rule, req *request, host string) (field, why string) {
 	return "", "no single Gateway of the route satisfies all fields"
 }
 
-// shownValues returns the object's values for a field. It omits values that may be confidential, or are evident from the names.
-func shownValues(req *request, field string) (values []string, isShown bool) {
+// shownValues returns the object's values for the only field of a rule. It omits values that are evident from the names, and the labels
+// and annotations that the rule does not read, which may be confidential.
+func shownValues(req *request, field string, r *rule) (values []string, isShown bool) {
 	switch field {
+	case "labels", "labelFilter", "annotations", "annotationFilter":
+		keys := keysOf(slices.Concat(r.labels, r.annotations), r.selectors.labels, r.selectors.annotations)
+		return slices.DeleteFunc(valuesOf(req.claim, field), func(pair string) bool {
+			key, _, _ := strings.Cut(pair, "=")
+			return !slices.Contains(keys, key)
+		}), true
 	case "ingressClasses", "gatewayClasses", "gateways":
 		return valuesOf(req.claim, field), true
 	case "serviceTypes":

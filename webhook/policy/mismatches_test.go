@@ -11,12 +11,16 @@ import (
 // which has the class internal, the label dns=internal and the address 10.0.0.1.
 func TestMismatchesNameTheField(t *testing.T) {
 	const host, prefix = "wiki.example.org", "rule 1 does not match ingress/wiki/web: it requires "
+	const otherLabel = "labels dns=public, but the object has dns=internal"
 	for matches, want := range map[string]string{
 		"{namespaces: [wiki], ingressClasses: [public]}":                  prefix + "ingressClasses public, but the object has internal",
-		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + "labels dns=public",
+		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + otherLabel,
+		"{labelFilter: 'dns in (a, b)'}":                                  prefix + "labelFilter dns in (a, b), but the object has dns=internal",
+		"{labels: {team: shop}}":                                          prefix + "labels team=shop, but the object has none",
+		"{annotations: {dns: public}}":                                    prefix + "annotations dns=public, but the object has none",
 		"{gateways: [infra/public]}":                                      prefix + "gateways infra/public, but the object has none",
 		"{targetCIDRs: [10.9.0.0/16]}":                                    prefix + "targetCIDRs 10.9.0.0/16, but the object has 10.0.0.1",
-		"{kinds: [crd]}, {labels: {dns: public}}, {gateways: [a/b]}":      strings.Replace(prefix, "1", "2", 1) + "labels dns=public",
+		"{kinds: [crd]}, {labels: {dns: public}}, {gateways: [a/b]}":      strings.Replace(prefix, "1", "2", 1) + otherLabel,
 		"{namespaces: [shop, wiki]}":                                      "",
 	} {
 		p, err := policy.New(keeping(t, matches))

@@ -445,3 +445,47 @@ func TestABlockedExclusionNamesItsRule(t *testing.T) {
 		}
 	})
 }
+
+func TestAHeldNameNamesItsOwnRule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		withTwoRules := func(c *setup) {
+			onlyPublicAddresses(c)
+			first := c.views[0].Rules[0]
+			first.Match.Namespaces = []string{"a"}
+			c.views[0].Rules = slices.Insert(c.views[0].Rules, 0, first)
+		}
+		s := withLimit(t, withTwoRules)
+		s.request(slices.Concat(ingressesOf("a", 1), ingressesOf("b", 1))...)
+		s.edit = func(c *setup) {
+			withTwoRules(c)
+			c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}}
+		}
+		s.reload()
+		runSpokes(time.Minute, s)
+		for host, rule := range map[string]string{"a0.example.org": "rule 1", "b0.example.org": "rule 2"} {
+			if n := s.rig.Explain(host)[0]; !hasStateAndReason(n, status.Held, rule+" of view public can publish nothing") {
+				t.Errorf("%s: got %q, want %s", host, n.Why, rule)
+			}
+		}
+	})
+}
+
+func TestADecisionKeepsItsAgeWhileItsRuleStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, onlyPublicAddresses)
+		s.request(ingressesOf("a", 1)...)
+		before := s.rig.Explain("a0.example.org")
+		runSpokes(time.Minute, s)
+		s.edit = func(c *setup) {
+			onlyPublicAddresses(c)
+			c.views[0].Rules[0].Name = "renamed"
+		}
+		s.reload()
+		s.reload()
+		runSpokes(time.Minute, s)
+		after := s.rig.Explain("a0.example.org")
+		if !after[0].Since.After(before[0].Since) || !after[1].Since.Equal(before[1].Since) {
+			t.Errorf("got %+v, want only the public decision to be newer than in %+v", after, before)
+		}
+	})
+}

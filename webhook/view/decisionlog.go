@@ -53,6 +53,7 @@ type Reasons struct {
 
 	Decisions         map[uint64]Decision
 	previousDecisions map[uint64]Decision // names that only the Adjust before the last one had; a second external-dns may request them
+	inherited         map[uint64]Decision // those of the former configuration, until the first Adjust; only their age is used
 	Rulings           map[uint64]*Ruling  // those of decisions, by their own hash; most names share one
 	Refusals          map[uint64]string   // why requested records cannot be published
 	Taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
@@ -76,6 +77,16 @@ func (l *decisionLog) currentReasons() Reasons {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.Reasons
+}
+
+// inherit lets the decisions keep their age that a reload does not change.
+func (l *decisionLog) inherit(old *decisionLog) {
+	former := old.currentReasons()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inherited = former.Decisions; former.Decisions == nil {
+		l.inherited = former.inherited
+	}
 }
 
 // Decision is the last decision about a name.
@@ -279,7 +290,10 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 	key := round.HostHash(d.View, d.Host)
 	before, known := round.before.Decision(key)
 	isNew = !known || before.contentHash != contentHash
-	if !isNew {
+	if !known {
+		before = round.before.inherited[key]
+	}
+	if before.contentHash == contentHash {
 		latest.Since = before.Since
 	}
 	round.current[key] = latest
@@ -300,7 +314,7 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 			l.previousDecisions[key] = value
 		}
 	}
-	l.Decisions, l.Rulings, l.lastStart = round.current, round.currentRulings, round.start
+	l.Decisions, l.Rulings, l.lastStart, l.inherited = round.current, round.currentRulings, round.start, nil
 	zones.Replace(m.decisions, round.counts)
 	l.counted = nil
 	for key, n := range round.counts {

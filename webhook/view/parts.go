@@ -38,6 +38,7 @@ type parts struct {
 // connect builds the parts, each after those that it uses.
 func (p *Provider) connect(l *lasting) {
 	p.lasting = l
+	p.decisionLog.Seed, p.repeats.seed, p.mismatches.seed = l.seed, l.seed, l.seed
 	p.connectWriting()
 	p.connectRequests()
 	p.connectBackground()

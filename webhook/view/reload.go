@@ -15,6 +15,7 @@ import (
 // lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. The locks are taken in
 // this order: externalDNS, deletions, crdMemory.
 type lasting struct {
+	seed        maphash.Seed // for all maps in which the type Knowledge looks up a name with one hash
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
 	crdMemory   crdMemory
@@ -34,8 +35,8 @@ type lasting struct {
 func newLasting() *lasting {
 	return &lasting{
 		deletions: deletion.NewTracker(), history: history.New(), monitors: share.NewHeartbeatMonitors(),
-		heartbeatMemory: clusters.NewHeartbeatMemory(),
-		crdMemory:       crdMemory{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
+		seed: maphash.MakeSeed(), heartbeatMemory: clusters.NewHeartbeatMemory(),
+		crdMemory: crdMemory{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
 	}
 }
 
@@ -50,6 +51,7 @@ func (p *Provider) succeed(old *Provider) {
 	hasNewService := func(view string) bool {
 		return views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
+	p.decisionLog.inherit(&old.decisionLog)
 	old.results.passTo(p.results)
 	p.zones.Succeed(old.zones, hasNewService)
 

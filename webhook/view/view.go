@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"iter"
 	"log/slog"
 	"time"
@@ -167,8 +166,6 @@ func New(c Config) (*Provider, error) {
 	c.MinDeletes = cmp.Or(c.MinDeletes, defaultMinDeletes)
 	p := &Provider{config: c}
 	p.results = newResults(&p.config)
-	seed := maphash.MakeSeed() // one seed for all three, because the type Knowledge looks up a name in their maps with one hash
-	p.decisionLog.Seed, p.repeats.seed, p.mismatches.seed = seed, seed, seed
 	p.zones = zones.New(zones.Config{
 		Views: views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {

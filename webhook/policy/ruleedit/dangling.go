@@ -51,7 +51,7 @@ func (d Dangling) Remaining() Rule {
 // Problem names the field, its value and the closest existing value.
 func (d Dangling) Problem() string {
 	if d.IsOfTarget() {
-		return strings.TrimSuffix(d.Rule.Path, ".match") + " can publish nothing: " + d.Unusable
+		return strings.TrimRight(strings.TrimSuffix(d.Rule.Path, "match"), ".: ") + " can publish nothing: " + d.Unusable
 	}
 	text := fmt.Sprintf("%s.%s: %q selects no object", d.Rule.Path, d.Field, d.Value)
 	if d.Closest != "" {

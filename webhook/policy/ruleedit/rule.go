@@ -22,7 +22,7 @@ type Rule struct {
 	Conditions []Condition `json:"conditions,omitempty"`
 
 	Index int    `json:"-"` // in the rules of its view
-	Path  string `json:"-"` // of its match in the configuration
+	Path  string `json:"-"` // names its match in messages
 }
 
 // id identifies a rule regardless of its position.
