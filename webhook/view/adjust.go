@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -138,11 +139,12 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if a.registry.UsesTXTRecords() && a.externalDNS.updateMigrationLabels(snapshot, a.deletions.IsRequested, time.Now()) {
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
+	ofOthers := kept.announced(retention.OtherPublisher, retention.OtherCluster)
 	a.obstacles.set(&adjustObstacles{
-		snapshot: snapshot, outside: call.outside, obstructed: slices.Concat(obstructed, kept.ofOthers), decisions: call.special,
+		snapshot: snapshot, outside: call.outside, obstructed: slices.Concat(obstructed, ofOthers), decisions: call.special,
 		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,
 	}, a.views, a.registry)
-	a.noticedHosts.Store(call.hostsToReport(slices.Concat(obstructed, kept.announced)))
+	a.noticedHosts.Store(call.hostsToReport(slices.Concat(obstructed, kept.announced())))
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		a.synchronization.Adjusted(synchronization.Adjustment{
 			Objects: claims, ListedAt: snapshot.ListedAt, Requested: nameCount, OutdatedHosts: outdatedHosts,

@@ -142,7 +142,9 @@ func (a *adjusting) conclude(ctx context.Context) (obstructed []requestedName) {
 		obstructed = append(obstructed, requestedName{hostKey{r.view.Name, r.key.Name}, r.object})
 	}
 	if a.others != nil {
-		obstructed = append(obstructed, a.others.contestedNames...)
+		for name, c := range a.others.contested {
+			obstructed = append(obstructed, requestedName{name, c.object})
+		}
 	}
 	if a.comparesRecords {
 		obstructed = append(obstructed, a.mismatches.report(ctx, a.log, a.metrics, a.differences, a.snapshot)...)

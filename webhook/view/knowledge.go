@@ -25,7 +25,7 @@ type Knowledge struct {
 	Reasons // the last decisions of the rules, the refusals, and the failed changes
 
 	Unpublished    map[string]bool // see result
-	contested      map[hostKey]string
+	contested      map[hostKey]contest
 	reviewedZoning *zones.Zoning // see result.zoning
 	Noticed        NoticedHosts
 	WhyNotUpdated  map[uint64]string           // why external-dns does not update a name that it does not own
@@ -92,7 +92,9 @@ func (k *Knowledge) IsSuspicious(key uint64) bool {
 }
 
 // WhyContested returns a warning if another cluster has a published name, too.
-func (k *Knowledge) WhyContested(view, host string) string { return k.contested[hostKey{view, host}] }
+func (k *Knowledge) WhyContested(view, host string) string {
+	return k.contested[hostKey{view, host}].warning
+}
 
 // HasUnwrittenRecords reports whether a name differs from its requested records, and external-dns has not tried to write some of these.
 // key is its HostHash.

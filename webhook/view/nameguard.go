@@ -45,7 +45,7 @@ func (g *nameGuard) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
 	return &otherClusters{
 		views: g.views, rules: g.rules, snapshot: snapshot,
 		known:     sync.OnceValue(func() policy.Facts { return g.facts.of(g.facts.objects(), snapshot) }),
-		contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{},
+		contested: map[hostKey]contest{}, occupied: map[zones.ViewRecord]bool{},
 	}
 }
 

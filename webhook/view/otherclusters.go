@@ -29,11 +29,13 @@ type otherClusters struct {
 	snapshot *zones.Snapshot
 	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
 
-	mu             sync.Mutex
-	contested      map[hostKey]string // a warning for each published name that another cluster has, too
-	contestedNames []requestedName
-	occupied       map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+	mu        sync.Mutex
+	contested map[hostKey]contest
+	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
 }
+
+// contest is about a published name that another cluster has, too.
+type contest struct{ object, warning string }
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
 func (o *otherClusters) checkRequested(record exclusive.Record, object string) error {
@@ -169,9 +171,7 @@ func (o *otherClusters) occupiedRecords() map[zones.ViewRecord]bool {
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
-	o.contested[hostKey{record.View, record.Name}] = why
-	o.contestedNames = append(o.contestedNames, requestedName{hostKey{record.View, record.Name}, object})
+	o.contested[hostKey{record.View, record.Name}] = contest{object, fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)}
 }
 
 // addTo adds the findings to the result of an Adjust, and logs the names that were not contested in the last one. o may be nil.
@@ -181,8 +181,8 @@ func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *re
 	}
 	r.contested = o.contested
 	logged := 0
-	for at, why := range o.contested {
-		if last.contested[at] != why && logged < maxLogLines {
+	for at, c := range o.contested {
+		if why := c.warning; last.contested[at].warning != why && logged < maxLogLines {
 			logged++
 			log.WarnContext(ctx, "a name stays published, although another cluster has it, too", "view", at.view, "name", at.name, "reason", why)
 		}
@@ -192,8 +192,8 @@ func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *re
 // contestedProblems returns a problem for each view with published names that other clusters have, too.
 func (r *result) contestedProblems() (all []problem.Problem) {
 	byView := map[string][]string{}
-	for name, warning := range r.contested {
-		byView[name.view] = append(byView[name.view], warning)
+	for name, c := range r.contested {
+		byView[name.view] = append(byView[name.view], c.warning)
 	}
 	for view, warnings := range byView {
 		message := fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))

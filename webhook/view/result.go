@@ -17,9 +17,9 @@ type result struct {
 	shares      policiesByView // how each name is shared with other clusters
 	// unpublished are the host names that external-dns requests and that are not published, if no watched object names them.
 	unpublished map[string]bool
-	contested   map[hostKey]string // a warning for each published name that another cluster has, too
-	zoning      *zones.Zoning      // the zones whose deletions were reviewed; nil if that has failed
-	inherited   bool               // the result was decided with an earlier configuration
+	contested   map[hostKey]contest
+	zoning      *zones.Zoning // the zones whose deletions were reviewed; nil if that has failed
+	inherited   bool          // the result was decided with an earlier configuration
 }
 
 // results stores the last result of one configuration, and passes it on after a reload.

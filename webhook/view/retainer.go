@@ -89,12 +89,20 @@ func (a *adjusted) heldNames() (byEdit, undecided map[deletion.Key]bool) {
 type retained struct {
 	endpoints []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
 	reviewed  []deletion.Reviewed
-	announced []requestedName // the users of their objects should know that they are kept
-	ofOthers  []requestedName // those of them that may belong to another cluster or publisher
-	isPending bool            // a later synchronization may keep or delete other records, even if nothing changes
+	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
 
 	decidedUpTo        time.Time               // see deletion.Tracker.DecidedUpTo
 	besideOtherCluster map[zones.ViewZone]bool // the zones in which the heartbeat of another cluster keeps records
+}
+
+// announced returns the kept names about which the users of their objects should know: all, or those with one of some causes.
+func (r retained) announced(causes ...retention.Cause) (names []requestedName) {
+	for i := range r.reviewed {
+		if v := &r.reviewed[i]; v.Announce && (causes == nil || slices.Contains(causes, v.Cause)) {
+			names = append(names, requestedName{hostKey{v.View, v.Name}, v.Object.String()})
+		}
+	}
+	return names
 }
 
 // appendKept appends existing RRsets as endpoints for the response to an Adjust. object is their label "resource".
@@ -130,13 +138,6 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 		out.endpoints = r.appendKept(out.endpoints, record.View, record.Label, record.Kept)
 		awaitsDeletion := record.MustGo() && !record.IsIgnored
 		out.isPending = out.isPending || len(record.Kept) > 0 || awaitsDeletion
-		if record.Announce {
-			name := requestedName{hostKey{record.View, record.Name}, record.Object.String()}
-			out.announced = append(out.announced, name)
-			if record.Cause == retention.OtherPublisher || record.Cause == retention.OtherCluster {
-				out.ofOthers = append(out.ofOthers, name)
-			}
-		}
 		if record.First {
 			r.logKept(ctx, &record.Verdict)
 		}
