@@ -5,7 +5,10 @@ import (
 	"net/http"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 )
@@ -30,4 +33,12 @@ func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (
 		return nil, nil, err
 	}
 	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
+}
+
+// Gather returns what a Server of StartOn would serve at /metrics.
+func (s *Server) Gather() ([]*dto.MetricFamily, error) { return s.gatherInScope() }
+
+// Observer returns the function to which the backend of a view reports its requests.
+func (s *Server) Observer(v config.View) apicall.Observer {
+	return s.metrics.API(v.Name, v.Backend.Kind)
 }

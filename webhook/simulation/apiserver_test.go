@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	coordination "k8s.io/api/coordination/v1"
+	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
@@ -32,7 +33,7 @@ type apiServer struct {
 	lastUID   int
 	discovery map[string]cachedResponse // by path: the webhook repeats these requests every five seconds
 
-	onWarning func(event string) // gets each Event of the type Warning; it can be nil
+	onEvent func(core.Event) // it can be nil
 }
 
 type cachedResponse struct {
@@ -152,8 +153,10 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	case strings.Contains(r.URL.Path, "/leases"):
 		return s.lease(r), nil
 	case r.Method == http.MethodPost: // an Event
-		if event := string(must(io.ReadAll(r.Body))); s.onWarning != nil && strings.Contains(event, `"type":"Warning"`) {
-			s.onWarning(event)
+		if s.onEvent != nil {
+			var event core.Event
+			mustSucceed(json.NewDecoder(r.Body).Decode(&event))
+			s.onEvent(event)
 		}
 		return respond(r, http.StatusCreated, []byte("{}")), nil
 	case r.URL.Path == "/api/v1" || isGroupVersion:

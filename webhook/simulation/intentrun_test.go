@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"reflect"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	core "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 )
@@ -55,7 +58,11 @@ func simulateIntentsWith(t *testing.T, h *intentHistory, log *slog.Logger, tampe
 			r.expectations = append(r.expectations, &expectation{name: at})
 		}
 		r.log = slog.New(warningsOf{log.Handler(), r})
-		r.api.onWarning = func(event string) { r.warn("an Event", event) }
+		r.api.onEvent = func(event core.Event) {
+			if event.Type == core.EventTypeWarning {
+				r.warn("an Event", string(must(json.Marshal(event))))
+			}
+		}
 		tamper(r)
 		r.execute(ctx)
 		found = r.failures
