@@ -45,7 +45,7 @@ func (s *site) mistakesInObjects() []mistake {
 		{"targets is ignored", apply(annotated("targets", prefix+"targets", "10.1.0.99"))},
 		{"tll is ignored", apply(annotated("tll", prefix+"tll", "60"))},
 		{`ttl is "soon"`, apply(annotated("ttl", prefix+"ttl", "soon"))},
-		{`webhook-ttl="later"`, apply(annotated("override", prefix+"webhook-ttl", "later"))},
+		{`webhook-ttl "later"`, apply(annotated("override", prefix+"webhook-ttl", "later"))},
 		{`controller is "nginx"`, apply(annotated("controller", prefix+"controller", "nginx"))},
 		{"external-dns.io/hostname is ignored", apply(annotated("prefix", "external-dns.io/hostname", s.name("extra")))},
 		{"must be defined-hosts-only", apply(annotated("source", prefix+"ingress-hostname-source", "spec"))},
@@ -94,7 +94,7 @@ func (s *site) mistakesInTheZone() []mistake {
 // mistakesInSettings has the lines for the settings of TestDoctorSaysEachMistakeOnce.
 func mistakesInSettings() []string {
 	return []string{
-		`"ngnix" selects no object`, "targets.hub.* no rule uses it", "gone.* address|address.* gone", "site.* home|home.* site", "--dry-run",
+		`pubilc.* selects no object`, "targets.hub.* no rule uses it", "gone.* address|address.* gone", "site.* home|home.* site", "--dry-run",
 		"absent.example.net",
 	}
 }
@@ -107,11 +107,13 @@ func TestDoctorSaysEachMistakeOnce(t *testing.T) {
 		m.make()
 		want = append(want, m.line)
 	}
+	labels := map[string]string{"exposure": "public"}
+	s.apply(ingress{name: "right", class: "nginx", hosts: []string{"right"}, at: []string{"10.1.0.3"}, labels: labels})
 
 	flags := append(managed("A", "CNAME", "SRV"), "--exclude-domains="+s.name("staging"), "--dry-run")
 	asInTheChart, err := json.Marshal(flags)
 	s.must(err)
-	const rules = `- {match: {ingressClasses: [ngnix]}, action: drop}
+	const rules = `- {match: {labels: {exposure: pubilc}}, action: drop}
 - {match: {labels: {via: gone}}, action: rewrite, target: gone}
 - {match: {labels: {via: home}}, action: rewrite, target: home}
 - {action: keep}`

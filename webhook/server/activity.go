@@ -104,6 +104,6 @@ func (a *activity) problems(now time.Time) []problem.Problem {
 	if a.startedAt.IsZero() || a.openRequests > 0 || now.Sub(since) <= limit {
 		return nil
 	}
-	return problemsOf(problem.ExternalDNSSilent, fmt.Sprintf(
-		"external-dns has sent no request since %s, so no name is created or deleted. Check whether it runs", zones.Stamp(since)))
+	return []problem.Problem{{Kind: problem.ExternalDNSSilent, Message: fmt.Sprintf(
+		"external-dns has sent no request since %s, so no name is created or deleted. Check whether it runs", zones.Stamp(since))}}
 }

@@ -37,11 +37,11 @@ func (s *Server) allProblems() []problem.Problem {
 	return problem.Sorted(all)
 }
 
-// problemsOf returns a problem of all views for each message that is not empty.
+// problemsOf returns a problem of all views for each message that is not empty. The names that it affects repeat the message.
 func problemsOf(kind problem.Kind, messages ...string) (all []problem.Problem) {
 	for _, message := range messages {
 		if message != "" {
-			all = append(all, problem.Problem{Kind: kind, Message: message})
+			all = append(all, problem.Problem{Kind: kind, Message: message, Cause: message})
 		}
 	}
 	return all
@@ -60,7 +60,8 @@ func (s *Server) objectProblems() (all []problem.Problem) {
 		case status.State == watch.Synced:
 			s.readResources.Store(status.Resource, nil)
 		case status.State == watch.Unreachable:
-			return problemsOf(problem.ObjectsUnreadable, "nothing is changed, because the API server cannot be read: "+status.Reason)
+			message := "nothing is changed, because the API server cannot be read: " + status.Reason
+			return []problem.Problem{{Kind: problem.ObjectsUnreadable, Message: message}}
 		case status.State == watch.Forbidden && (wasRead || isSource):
 			all = append(all, problem.Problem{
 				Kind:    problem.ObjectsUnreadable,

@@ -350,11 +350,14 @@ func (s *sites) problems() (all []problem.Problem) {
 			all = append(all, problemsOf(problem.SiteWarning, "ipcontroller reports: "+strings.TrimSpace(warning))...)
 		}
 	}
-	return all
+	return slices.Compact(all)
 }
 
 func siteProblems(target string, family wanip.Family, snapshot wanip.Snapshot) []problem.Problem {
 	address := fmt.Sprintf("the address of site %s (%s)", target, family)
+	if snapshot.IPv4.Why != "" && snapshot.IPv4.Why == snapshot.IPv6.Why { // one cause
+		address = "the address of site " + target
+	}
 	hasIPController := snapshot.State.Of(wanip.IPv4).Addr.IsValid()
 	switch r := snapshot.Of(family); {
 	case r.Kind != wanip.Known && r.Kind != wanip.Absent:

@@ -184,6 +184,7 @@ const (
 	addressDown     faultKind = "health checks fail for"
 	classMissing    faultKind = "the default IngressClass is missing"
 	objectMissing   faultKind = "the object is deleted until it is created again:"
+	urlFails        faultKind = "an update URL fails at"
 	statusLags      faultKind = "the status of routes is not updated"
 	statusKeeps     faultKind = "the status of routes keeps the entries of former references"
 )

@@ -42,10 +42,8 @@ func (r *intentRun) checkQuiet(ctx context.Context) {
 	}
 	leader := r.leader()
 	if report := leader.Diagnose(ctx); !report.Settling {
-		for _, c := range report.Checks {
-			if c.Status == diagnosis.Warning || c.Status == diagnosis.Failed {
-				r.warn("doctor", c.Message)
-			}
+		for _, c := range warningsIn(report) {
+			r.warn("doctor", c.Message)
 		}
 	}
 	for _, e := range r.expectations {
@@ -56,6 +54,13 @@ func (r *intentRun) checkQuiet(ctx context.Context) {
 	if warning := r.firstWarning.Load(); warning != nil {
 		r.locked(func() { r.fail(isQuiet, "by step %d, there is a warning in %s", r.step, *warning) })
 	}
+}
+
+// warningsIn returns the warnings and failures of doctor. It omits the doubts about settings, because those are generated.
+func warningsIn(report diagnosis.Report) []diagnosis.Result {
+	return slices.DeleteFunc(report.Checks, func(c diagnosis.Result) bool {
+		return c.Status == diagnosis.Passed || c.Status == diagnosis.Skipped || c.Fix == diagnosis.DoubtFix
+	})
 }
 
 // warningsOf is a slog.Handler that passes warnings and errors to a run, and all records to the next handler.

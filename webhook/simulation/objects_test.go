@@ -270,6 +270,9 @@ func (m *manifests) addSite(addresses []string) {
 			Status: wanip.Verified, Addr: netip.MustParseAddr(a), DetectedAt: state.WrittenAt, VerifiedAt: at, ChangedAt: at,
 		}
 	}
+	if m.faults[fault{urlFails, "site"}] {
+		state.Warnings = "the update URL in Secret duckdns fails"
+	}
 	configMap := must(wanip.Encode(state))
 	configMap.APIVersion, configMap.Kind = "v1", "ConfigMap"
 	configMap.Namespace, configMap.Name = "infra", "site"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
+	"sigs.k8s.io/yaml"
 )
 
 // The defaults of the chart's prometheusRule.syncedWithinSeconds and prometheusRule.certificateDays.
@@ -40,10 +41,13 @@ func readAlerts(t *testing.T) map[string]alertRule {
 	rule := regexp.MustCompile(`alert: (\w+)\s+expr: (.*?(spokedns_\w+)\{([^{}]*).*)`)
 	matcher, comparison := regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`), regexp.MustCompile(`\) (> 0|== 0|- time\(\) <)`)
 
+	var kinds map[string]string
+	mustSucceed(yaml.Unmarshal(must(os.ReadFile("../../charts/webhook/files/problems.yaml")), &kinds))
+
 	rules := map[string]alertRule{}
 	for _, m := range rule.FindAllStringSubmatch(text, -1) {
 		name, expression, r := m[1], m[2], alertRule{metric: m[3]}
-		for _, label := range matcher.FindAllStringSubmatch(m[4], -1) {
+		for _, label := range matcher.FindAllStringSubmatch(strings.ReplaceAll(m[4], "$kinds", kinds[name]), -1) {
 			r.matchers = append(r.matchers, labelMatcher{label[1], regexp.MustCompile("^(" + label[3] + ")$"), label[2][0] == '!'})
 		}
 		switch condition := comparison.FindString(expression); {

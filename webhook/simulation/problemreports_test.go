@@ -156,10 +156,8 @@ func (a *audience) checkQuiet() {
 	if h := a.names().Health; len(h.Problems)+len(h.Notes)+len(h.Stopped) > 0 {
 		a.errorf("the page has problems: %+v", h)
 	}
-	for _, line := range a.webhook.Diagnose(a.t.Context()).Checks {
-		if line.Status == diagnosis.Warning || line.Status == diagnosis.Failed {
-			a.errorf("doctor reports %+v", line)
-		}
+	for _, line := range warningsIn(a.webhook.Diagnose(a.t.Context())) {
+		a.errorf("doctor reports %+v", line)
 	}
 	if isFirst := a.phaseStart == 0; isFirst {
 		for _, e := range a.told {
@@ -193,9 +191,22 @@ func (a *audience) checkProblem(kind problem.Definition) {
 	if isTold != (kind.Patience != problem.NoEvents) {
 		a.errorf("the patience is %v, and the pod has these Events for %q:%s", kind.Patience, message, describeEvents(a.eventsOf("Pod")))
 	}
-	lines := a.webhook.Diagnose(a.t.Context()).Checks
-	if !slices.ContainsFunc(lines, func(line diagnosis.Result) bool { return says(line.Message+line.Fix, message) }) {
+	a.checkDoctor(kind, message)
+}
+
+// checkDoctor checks that the problem has one line, with its alert. That of its names or of its cause can take its place.
+func (a *audience) checkDoctor(kind problem.Definition, message string) {
+	a.t.Helper()
+	lines := warningsIn(a.webhook.Diagnose(a.t.Context()))
+	reportsIt := func(line diagnosis.Result) bool {
+		isInItsPlace := kind.IsSummary && slices.Contains(line.Hosts, www) || kind.Kind == problem.ZoneWaits && line.Problem.StopsChanges()
+		return (says(line.Message, message) || isInItsPlace) && (kind.Alert == "" || slices.Contains(line.Alerts, kind.Alert))
+	}
+	if !slices.ContainsFunc(lines, reportsIt) {
 		a.errorf("doctor lacks %q: %+v", message, lines)
+	}
+	if ofName := slices.DeleteFunc(lines, func(line diagnosis.Result) bool { return !slices.Contains(line.Hosts, www) }); len(ofName) > 1 {
+		a.errorf("doctor has several lines for %s: %+v", www, ofName)
 	}
 }
 

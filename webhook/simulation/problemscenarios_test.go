@@ -144,6 +144,7 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			setup: atSite(&policy.Detect{Sources: []string{"a=" + serveSTUN(t), "b=" + serveSTUN(t), "c=" + serveSTUN(t)}, Need: 3}),
 			cause: starting(objectMissing, "site"), repair: ending(objectMissing, "site"), state: status.Published,
 		},
+		problem.SiteWarning: {setup: atSite(nil), cause: starting(urlFails, "site"), repair: ending(urlFails, "site"), state: status.Published},
 		problem.FailoverFailed: {
 			setup: atSite(nil), cause: inOrder(pause, starting(updatesRejected, www), movingSite("93.184.216.2")),
 			repair: inOrder(ending(updatesRejected, www), resume), state: status.Failed,

@@ -37,7 +37,8 @@ func withOwnChecks(judged, own []result) []result {
 		if i < 0 || reported.Check != "zone" {
 			return false
 		}
-		own[i].Problem, own[i].Alerts = reported.Problem, reported.Alerts
+		own[i].Problem, own[i].Hosts = cmp.Or(own[i].Problem, reported.Problem), append(own[i].Hosts, reported.Hosts...)
+		own[i].AddAlerts(reported.Alerts...)
 		return true
 	})
 	return append(judged, own...)

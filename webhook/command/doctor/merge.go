@@ -44,11 +44,8 @@ func merged(checks []result) (all []result) {
 			all, places = append(all, c), append(places, nil)
 		}
 		places[i] = append(places[i], c.View+" "+c.Zone)
-		for _, alert := range c.Alerts {
-			if !slices.Contains(all[i].Alerts, alert) {
-				all[i].Alerts = append(slices.Clip(all[i].Alerts), alert)
-			}
-		}
+		all[i].AddAlerts(c.Alerts...)
+		all[i].Hosts = slices.Concat(all[i].Hosts, c.Hosts)
 	}
 	for i := range all {
 		if n := len(slices.Compact(slices.Sorted(slices.Values(places[i])))); n > 1 {

@@ -50,13 +50,6 @@ func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
-func asSentence(text string) string {
-	if strings.HasSuffix(text, "?") {
-		return text
-	}
-	return strings.TrimSuffix(text, ".") + "."
-}
-
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
 func (r *report) write(to io.Writer, format string) (err error) {
 	for i, c := range r.Checks {
@@ -107,19 +100,13 @@ func writeLines(to io.Writer, checks []result, statuses ...status) {
 		case !slices.Contains(statuses, c.Status) || shown[key] > maxLines+1:
 			continue
 		case shown[key] > maxLines:
-			c.Message, c.Fix, c.Alerts = "this check has more results. --output=json shows all", "", nil
+			c = result{Status: c.Status, View: c.View, Zone: c.Zone, Check: c.Check, Message: "this check has more. --output=json shows all"}
 		}
 		word := string(c.Status)
 		if c.Status == failed || c.Status == warning {
 			word = strings.ToUpper(word)
 		}
-		if c.Fix != "" {
-			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
-		}
-		if c.Alerts != nil {
-			c.Message = asSentence(c.Message) + " Alert: " + strings.Join(c.Alerts, ", ")
-		}
-		fmt.Fprintf(to, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
+		fmt.Fprintf(to, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Text())
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 // nameGroup is the rows that have the same cause. Its Result has no message yet.
 type nameGroup struct {
 	Result
-	example     status.Row
-	why         string // the cause, as the example has it
-	isExplained bool   // a problem is the cause
+	example status.Row
+	why     string // the cause, as the example has it
+	cause   *int   // the index of the line of the problem that is the cause, if any
 }
 
 // names is the result of checkNames.
@@ -134,14 +134,23 @@ func (s *State) isWorking(view string) bool {
 }
 
 // isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
-func (g *nameGroup) isAffectedBy(p problem.Problem) bool {
+func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool {
 	ofState := map[status.State]report.Reason{
 		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
 		status.LeftAlone: report.LeftAlone,
 	}
-	reason := cmp.Or(g.example.Reason, ofState[g.example.State]) // a name without an object has no Event
-	isInView := p.View == "" || g.example.In(p.View) != nil
-	return g.Fix == "" && isInView && slices.Contains(p.Kind.Definition().Names, string(reason))
+	// A name without an object has no Event, and the most important Event can be about another view than the state.
+	isReason := func(reason string) bool {
+		return reason == string(g.example.Reason) || reason == string(ofState[g.example.State])
+	}
+	isHere := func(p problem.Problem) bool {
+		in := g.example.In(p.View)
+		return p.View == "" || in != nil && (p.Zone == "" || p.Zone == in.Zone)
+	}
+	stopsHere := func(p problem.Problem) bool { return p.Kind.StopsChanges() && isHere(p) }
+	// One zone can stop the synchronization of all.
+	isReached := isHere(p) || g.example.State == status.Waiting && p.Kind.StopsChanges() && !slices.ContainsFunc(all, stopsHere)
+	return g.Fix == "" && isReached && slices.ContainsFunc(p.Kind.Definition().Names, isReason) && strings.Contains(g.why, p.Cause)
 }
 
 func (g *nameGroup) line() Result {

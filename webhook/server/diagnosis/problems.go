@@ -14,44 +14,37 @@ func (s *State) has(kind problem.Kind) bool {
 
 // checkProblems returns a line for each cause: either a problem, or a group of names whose cause is no problem of the webhook.
 func (s *State) checkProblems(names []*nameGroup) (all []Result) {
-	for _, p := range s.Health.Problems {
+	for _, p := range s.Health.Problems { // the causes come before the problems that sum up their effects
 		kind, line := p.Kind.Definition(), s.lineOf(p)
 		isExplained := false
 		for _, group := range names {
-			if !group.isAffectedBy(p) {
-				continue
-			}
-			if kind.IsSummary {
+			switch {
+			case !group.isAffectedBy(p, s.Health.Problems):
+			case group.cause == nil && !kind.IsSummary:
+				group.cause, line.Hosts = new(len(all)), append(line.Hosts, group.Hosts...)
+			case !kind.IsSummary:
+			case group.cause != nil:
 				isExplained = true
-				group.Check, group.Problem = kind.Check, p.Kind
-				group.addAlerts(line.Alerts...)
-			} else if strings.Contains(group.why, p.Cause) {
-				group.isExplained = true
-				line.Hosts = append(line.Hosts, group.Hosts...)
+				all[*group.cause].AddAlerts(line.Alerts...)
+			default:
+				isExplained, group.Check, group.Problem = true, kind.Check, p.Kind
+				group.AddAlerts(line.Alerts...)
 			}
 		}
-		if len(line.Hosts) > 0 {
-			line.Message = strings.TrimSuffix(line.Message, ".") + ". That concerns " + describe(line.Hosts)
-		}
-		if !isExplained {
+		cannotList := func(r Result) bool { return r.View == p.View && r.Zone == p.Zone && r.Problem.StopsChanges() }
+		if i := slices.IndexFunc(all, cannotList); i >= 0 && p.Kind == problem.ZoneWaits {
+			all[i].AddAlerts(line.Alerts...)
+		} else if !isExplained {
 			all = append(all, line)
 		}
 	}
 	for _, group := range names {
-		// A problem that explains a group has taken its place, and so it gets the alerts that only count its names.
-		if i := slices.IndexFunc(all, func(r Result) bool { return slices.Contains(r.Hosts, group.Hosts[0]) }); group.isExplained {
-			all[i].addAlerts(group.Alerts...)
-		}
-	}
-	for _, group := range names {
-		if !group.isExplained {
+		if group.cause == nil {
 			all = append(all, group.line())
 		}
 	}
 	// Without the real external-dns, it is unknown which objects it reads, and so which records it would delete.
-	return slices.DeleteFunc(all, func(r Result) bool {
-		return r.Problem == problem.DeletionsRefused && s.Knowledge != nil && s.RunsOnCopies
-	})
+	return slices.DeleteFunc(all, func(r Result) bool { return r.Problem == problem.DeletionsRefused && s.RunsOnCopies })
 }
 
 // lineOf returns a problem as the table of its kind says.
@@ -61,9 +54,9 @@ func (s *State) lineOf(p problem.Problem) Result {
 	if kind.Severity == problem.Warning {
 		line.Status = Warning
 	}
-	line.addAlerts(kind.Alert)
+	line.AddAlerts(kind.Alert)
 	if p.Operation != "" {
-		line.addAlerts(problem.RequestAlert)
+		line.AddAlerts(problem.RequestAlert)
 	}
 	if p.Operation == problem.List && p.Failure != backend.Temporary.String() {
 		line.Refusal = p.Failure
@@ -77,10 +70,32 @@ func (s *State) lineOf(p problem.Problem) Result {
 	return line
 }
 
-func (r *Result) addAlerts(names ...string) {
+// Text returns the message with the number of names that a problem concerns, the fix, and the alerts.
+func (r *Result) Text() string {
+	text := r.Message
+	add := func(sentence string) {
+		if !strings.HasSuffix(text, "?") {
+			text = strings.TrimSuffix(text, ".") + "."
+		}
+		text += " " + sentence
+	}
+	if r.Problem != "" && !r.Problem.Definition().IsSummary && len(r.Hosts) > 0 {
+		add("That concerns " + describe(r.Hosts))
+	}
+	if r.Fix != "" {
+		add("Fix: " + r.Fix)
+	}
+	if r.Alerts != nil {
+		add("Alert: " + strings.Join(r.Alerts, ", "))
+	}
+	return text
+}
+
+// AddAlerts adds those that the line does not have yet.
+func (r *Result) AddAlerts(names ...string) {
 	for _, name := range names {
 		if name != "" && !slices.Contains(r.Alerts, name) {
-			r.Alerts = append(r.Alerts, name)
+			r.Alerts = append(slices.Clip(r.Alerts), name)
 		}
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
-const doubtFix = "correct that setting, unless it is intended"
+// DoubtFix is the advice for a valid setting that is probably a mistake. The message has the details.
+const DoubtFix = "correct that setting, unless it is intended"
 
 // RestoreRoles is the advice for a missing permission.
 const RestoreRoles = "An upgrade of the release restores its roles and their bindings"
@@ -19,7 +20,7 @@ const RestoreRoles = "An upgrade of the release restores its roles and their bin
 func (s *State) checkSettings() []Result {
 	var l lines
 	for _, doubt := range s.Config.Doubts() {
-		l.add(Warning, "rules", doubt.Error(), doubtFix)
+		l.add(Warning, "rules", doubt.Error(), DoubtFix)
 	}
 	if doubt := ownership.DoubtfulID(ownership.New(s.Config.ExternalDNS).Owner()); doubt != "" && !s.has(problem.OwnerIDDoubtful) {
 		l.add(Warning, "owners", doubt, "")
@@ -42,7 +43,7 @@ func (s *State) checkSettings() []Result {
 	}
 	rules := s.Config.Policy()
 	for _, unused := range rules.UnusedTargets(s.Facts) {
-		l.add(Warning, "target", unused.Error(), doubtFix)
+		l.add(Warning, "target", unused.Error(), DoubtFix)
 	}
 	for _, value := range rules.Misspelled(s.Facts) {
 		if !s.mentions(value.Problem()) {

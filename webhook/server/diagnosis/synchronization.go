@@ -68,11 +68,11 @@ func (s *State) withSynchronization(others []Result) []Result {
 		return others
 	case !s.hasSynchronized():
 		line.Message = "external-dns has not synchronized since the webhook started, so no record is updated"
-		line.addAlerts(notSyncedAlert)
+		line.AddAlerts(notSyncedAlert)
 	case s.isFailing(slices.ContainsFunc(others, hasFailedNames)):
 		line.Message, line.Fix = "the last synchronization has failed", "see the log of the webhook"
-		if line.addAlerts(softErrorsAlert); s.cannotList() {
-			line.addAlerts(notSyncedAlert)
+		if line.AddAlerts(softErrorsAlert); s.cannotList() {
+			line.AddAlerts(notSyncedAlert)
 		}
 		isCause = func(r Result) bool { return r.Problem.StopsChanges() || hasFailedNames(r) }
 	default:
@@ -80,7 +80,7 @@ func (s *State) withSynchronization(others []Result) []Result {
 		return append([]Result{{Status: Passed, Check: "sync", Message: fmt.Sprintf("external-dns synchronized %s ago", ago)}}, others...)
 	}
 	if i := slices.IndexFunc(others, isCause); i >= 0 {
-		others[i].addAlerts(line.Alerts...)
+		others[i].AddAlerts(line.Alerts...)
 		return others
 	}
 	return append([]Result{line}, others...)

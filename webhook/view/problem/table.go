@@ -43,13 +43,13 @@ var table = []Definition{{
 	Meaning: "A site's address is stale or unknown", Names: []string{held},
 }, {
 	Kind: TargetAddressUnknown, Severity: Failure, Patience: AtOnce, Check: "target", Alert: "SpokednsTargetAddressUnknown",
-	Meaning: "The Service or Gateway of a target has no address", Names: []string{held},
+	Meaning: "The Service or Gateway of a target has no address", Names: []string{held, doubtful},
 }, {
 	Kind: RequestsFail, Severity: Warning, Patience: Briefly, Check: "names", Alert: RequestAlert,
 	Meaning: "A DNS service refuses some changes of a zone", Names: []string{failed}, IsSummary: true,
 }, {
 	Kind: ChangesRefused, Severity: Warning, Patience: Briefly, Check: "names", Alert: RequestAlert,
-	Meaning: "The webhook has not sent some changes of external-dns", Names: []string{failed}, IsSummary: true,
+	Meaning: "The webhook has not sent some changes of external-dns", Names: []string{failed, stillPublished}, IsSummary: true,
 }, {
 	Kind: Throttled, Severity: Warning, Patience: Briefly, Check: "zone", Alert: "SpokednsThrottled",
 	Meaning: "A DNS service limits the requests",
@@ -89,7 +89,7 @@ var table = []Definition{{
 	Meaning: "A target's new address has not reached all names",
 }, {
 	Kind: HealthCheckFails, Severity: Warning, Patience: Briefly, Check: "target",
-	Meaning: "An address fails its health check", WhyNoAlert: "`NamesFailing` has one, if a name uses the address",
+	Meaning: "An address fails its health check", Names: []string{doubtful}, WhyNoAlert: "`NamesFailing` has one, if a name uses the address",
 }, {
 	Kind: EndpointsUnknown, Severity: Warning, Patience: Briefly, Check: "objects", WhyNoAlert: "The names keep their answers",
 	Meaning: "The EndpointSlices cannot be read",

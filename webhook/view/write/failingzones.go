@@ -128,7 +128,9 @@ func (f *FailingZones) Problems() (all []problem.Problem) {
 func (z *failingZone) classify(at zones.ViewZone, failure *Failure) problem.Problem {
 	reported, isFromBackend := errors.AsType[*backend.Error](failure.Err)
 	if !isFromBackend {
-		return problem.Problem{Kind: problem.ChangesRefused, View: failure.ViewName(), Zone: at.Zone}
+		return problem.Problem{
+			Kind: problem.ChangesRefused, View: failure.ViewName(), Zone: at.Zone, Operation: problem.Apply, Failure: backend.Rejected.String(),
+		}
 	}
 	kind := problem.RequestsFail
 	isOfRecord := failure.Kind == backend.Rejected || failure.Kind == backend.Conflict
