@@ -136,7 +136,7 @@ func doctorChecksBIND(t *testing.T) {
 		"unknown.org":  {"fail delegation: zone org does not delegate it"},
 		"more.org":     {"warn delegation: other NS records"},
 		"absent.org":   {"fail access: absent.org"},
-		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs", "warn zones: (10.0.0.3)"},
+		"owned.org":    {`fail owners: txtPrefix to "x-"`, "ok owners: it is unknown whether it still runs", "warn zones: (10.0.0.3)"},
 	} {
 		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND), "--timeout=4s")
 		if zone != "good.org" { // the other zones have no secondary to wait for
@@ -313,7 +313,8 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 		"externalDNSFilters: {sources: [ingress, service, crd]}",
 		"targets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
-		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
+		"fail objects: remove the source crd", "fail target: site site ", "fail target: target lb ",
+		"warn owners: takeover --from-owner=blue",
 		"warn zones: (10.0.0.3)", "warn target: no rule uses it", "warn owners: cannot get namespace kube-system")
 
 	takeoverDeletesOnlyWhatIsCertain(t, api)

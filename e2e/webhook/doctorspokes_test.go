@@ -88,7 +88,7 @@ func doctorFindsALateHeartbeat(t *testing.T, api *stack.APIServer) {
 
 	config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true", "externalDNS: {txtOwnerID: older}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig),
-		"warn owners: no current heartbeat", "warn owners: such as ingress/shop/older")
+		"warn owners: no current heartbeat", "warn owners: such as ingress/shop/older", "warn names: ingress/default/new requests the name")
 }
 
 // older.spokes.org exists only in the internal view. After a takeover, this cluster would also publish it in the public view.

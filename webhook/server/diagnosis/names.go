@@ -87,6 +87,8 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 	}
 	isRequested := row.Object.Kind != "" && !row.IsFormer
 	switch cause := s.causeOf(row); {
+	case row.IsFormer && s.RunsOnCopies: // the real external-dns may read objects that the simulated one does not
+		return nil
 	case row.State == status.Outside && cause.Kind == finding.Mistake:
 		g.why = cause.Reason
 	case row.State == status.Outside && (!row.IsProblem || row.Reason == report.OutsideZones):
