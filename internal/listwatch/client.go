@@ -33,7 +33,7 @@ const (
 	maxQuoted     = 200              // maximum number of bytes quoted from an error response without a Status object
 )
 
-// Client reads from one API server. It is safe for concurrent use.
+// Client sends requests to one API server. It is safe for concurrent use.
 type Client struct {
 	http *http.Client
 	base *url.URL
@@ -58,6 +58,8 @@ func New(cfg *rest.Config) (*Client, error) {
 type Refusal struct {
 	Code    int // the HTTP status
 	Message string
+	// IsTerminating is true if an object cannot be created because its namespace is being deleted.
+	IsTerminating bool
 }
 
 // Error returns the server's message.
@@ -202,15 +204,45 @@ func (c *Client) Get(ctx context.Context, path string, into any) error {
 	return err
 }
 
+// Write creates an object with POST, applies it on the server with PATCH, or deletes it with DELETE and a nil object.
+func (c *Client) Write(ctx context.Context, method, path string, query url.Values, object any) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	var content []byte
+	if object != nil {
+		var err error
+		if content, err = json.Marshal(object); err != nil {
+			return err
+		}
+	}
+	body, err := c.send(ctx, method, path, query, content)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	_, _ = io.Copy(io.Discard, io.LimitReader(body, maxObjectSize)) // the connection can only be reused after the end of the body
+	return nil
+}
+
 // open sends a GET request and returns the body of a JSON response.
 func (c *Client) open(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
+	return c.send(ctx, http.MethodGet, path, query, nil)
+}
+
+func (c *Client) send(ctx context.Context, method, path string, query url.Values, content []byte) (io.ReadCloser, error) {
 	u := c.base.JoinPath(path)
 	u.RawQuery = query.Encode()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	req, err := http.NewRequestWithContext(ctx, method, u.String(), bytes.NewReader(content))
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set("Accept", "application/json")
+	switch method {
+	case http.MethodPost:
+		req.Header.Set("Content-Type", "application/json")
+	case http.MethodPatch:
+		req.Header.Set("Content-Type", "application/apply-patch+yaml")
+	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, err
@@ -218,11 +250,12 @@ func (c *Client) open(ctx context.Context, path string, query url.Values) (io.Re
 
 	// A captive portal or a proxy may respond to every request with 200 and a web page.
 	contentType := resp.Header.Get("Content-Type")
-	if resp.StatusCode == http.StatusOK && strings.HasPrefix(contentType, "application/json") {
+	isAccepted := resp.StatusCode >= http.StatusOK && resp.StatusCode <= http.StatusAccepted
+	if isAccepted && strings.HasPrefix(contentType, "application/json") {
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
+	if isAccepted {
 		return nil, fmt.Errorf("answered with %s: this is no API server", contentType)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxErrorBody))
@@ -242,5 +275,5 @@ func refusal(code int, body []byte) error {
 		status.Message = string(bytes.TrimSpace(body[:min(len(body), maxQuoted)]))
 	}
 	code = cmp.Or(code, status.Code)
-	return &Refusal{code, cmp.Or(status.Message, http.StatusText(code))}
+	return &Refusal{code, cmp.Or(status.Message, http.StatusText(code)), bytes.Contains(body, []byte(`"NamespaceTerminating"`))}
 }
