@@ -362,7 +362,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 
 	w := startAndBreakConfig("without-right", withoutEvents)
 	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
-		if !strings.Contains(w.LogTail(1000), "no Kubernetes Event could be written") {
+		if !strings.Contains(w.LogTail(1000), "cannot create Events") {
 			return errors.New("the missing permission is not logged")
 		}
 		return nil

@@ -93,5 +93,5 @@ func (s *Server) reportConfirmation(ctx context.Context, c confirmation.Confirma
 	names = slices.Compact(names) // a name can have several grounds
 	message := fmt.Sprintf("%s has confirmed the removal or change of %s", cmp.Or(c.By, "a user"), report.ListHosts(names))
 	s.log.InfoContext(ctx, "a user has confirmed suspicious changes", "user", c.By, "names", len(names), "example", names[0])
-	s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeNormal, Reason: "ChangesConfirmed", Message: message})
+	s.podOutbox.Add(events.Event{Type: corev1.EventTypeNormal, Reason: "ChangesConfirmed", Message: message})
 }

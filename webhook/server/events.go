@@ -20,43 +20,23 @@ import (
 // eventInterval is how often the webhook checks whether Events are due.
 const eventInterval = 2 * time.Second
 
-// keepPodEvents creates the Events for the problems of this replica, until ctx ends.
-func (s *Server) keepPodEvents(ctx context.Context) {
-	for sleep.For(ctx, eventInterval) == nil {
-		s.updatePodEvents(ctx)
-	}
-}
-
-func (s *Server) updatePodEvents(ctx context.Context) {
-	if s.cluster == nil {
-		return
-	}
-	scope := s.scope()
-	for _, event := range s.podEvents.Due(scope.problems(s.allProblems()), scope.hasProblemsOf, time.Now()) {
-		s.createPodEvent(ctx, event)
-	}
-}
-
-// createPodEvent creates an Event on the webhook's own pod in the background. It does nothing unless POD_NAME and POD_NAMESPACE are set;
+// keepPodEvents creates the Events on this replica's pod, until ctx ends. It does nothing unless POD_NAME and POD_NAMESPACE are set;
 // POD_UID and the permission to create Events are also required.
-func (s *Server) createPodEvent(ctx context.Context, event events.Event) {
-	pod := watch.Object{
-		APIVersion: "v1",
-		Kind:       "Pod",
-		Namespace:  os.Getenv("POD_NAMESPACE"),
-		Name:       os.Getenv("POD_NAME"),
-		UID:        os.Getenv("POD_UID"),
+func (s *Server) keepPodEvents(ctx context.Context) {
+	ref := claim.Ref{Kind: "pod", Namespace: os.Getenv("POD_NAMESPACE"), Name: os.Getenv("POD_NAME")}
+	pod := watch.Object{APIVersion: "v1", Kind: "Pod", Namespace: ref.Namespace, Name: ref.Name, UID: os.Getenv("POD_UID")}
+	sender := events.NewSender(s.log, func(ctx context.Context, _ claim.Ref, e events.Event) error {
+		return events.Create(ctx, s.cluster, pod, e)
+	})
+	for pod.Name != "" && pod.Namespace != "" && sleep.For(ctx, eventInterval) == nil {
+		s.updatePodEvents()
+		s.podOutbox.Flush(ctx, sender, ref)
 	}
-	if s.cluster == nil || pod.Name == "" || pod.Namespace == "" {
-		return
-	}
-	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), events.Timeout)
-		defer cancel()
-		if err := events.Create(ctx, s.cluster, pod, event); err != nil {
-			s.log.Debug("no Kubernetes Event could be written", "error", err)
-		}
-	}()
+}
+
+func (s *Server) updatePodEvents() {
+	scope := s.scope()
+	s.podOutbox.Add(s.podEvents.Due(scope.problems(s.allProblems()), scope.hasProblemsOf, time.Now())...)
 }
 
 // surveyInputs differ between two moments if the states of names may. They are kept until the next survey, so they must not keep
@@ -92,7 +72,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			continue
 		}
 		if objects == nil {
-			objects = events.NewObjects(s.log, s.createObjectEvent, s.openEvents.Load())
+			objects = events.NewObjects(events.NewSender(s.log, s.createObjectEvent), s.openEvents.Load())
 		}
 		last = inputs
 		if err := backend.Caught(func() { progress = objects.Update(ctx, p.Survey) }); err != nil { // DNS must not depend on Events

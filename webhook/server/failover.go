@@ -79,9 +79,9 @@ func (s *Server) tryMoveRecords(ctx context.Context, allow func() bool) error {
 	case moved.Records > 0:
 		s.log.InfoContext(ctx, "failover", "records", moved.Records, "took", time.Since(start))
 		message := fmt.Sprintf("%d records were moved to the site's new address", moved.Records)
-		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeNormal, Reason: "FailedOver", Message: message})
+		s.podOutbox.Add(events.Event{Type: corev1.EventTypeNormal, Reason: "FailedOver", Message: message})
 	}
-	s.updatePodEvents(ctx) // the next synchronization may end the problem within a second
+	s.updatePodEvents() // the next synchronization may end the problem within a second
 	return err
 }
 

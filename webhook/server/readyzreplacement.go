@@ -114,7 +114,7 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 	try := func(leader string) error { return s.tryViews(ctx, leader) }
 	go s.readyz.replacement.run(ctx, s.leadership.mayWrite, try, func(err error) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
-		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
+		s.podOutbox.Add(events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
 	})
 }
 

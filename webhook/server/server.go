@@ -50,6 +50,7 @@ type Server struct {
 	activity            activity
 	openEvents          atomic.Pointer[events.Open] // nil while they are unknown
 	podEvents           events.Pod
+	podOutbox           events.Outbox
 	certificates        *certificates
 	clusterID           *clusterid.Reader
 	sites               *sites

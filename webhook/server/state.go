@@ -295,7 +295,7 @@ func (s *Server) followLeader(ctx context.Context) error {
 	}
 	if err := s.LacksNamesOfLeader(); err != nil && !s.state.hasWarned.Swap(true) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
-		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
+		s.podOutbox.Add(events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
 	}
 	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
 		s.targets.Resume(state.Targets)

@@ -1,26 +1,33 @@
 package events
 
 import (
-	"errors"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 )
 
 func TestOnlyAMissingPermissionForbidsEvents(t *testing.T) {
+	create := func(code int, answer string) error {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, answer, code) }))
+		defer api.Close()
+		return Create(t.Context(), &rest.Config{Host: api.URL}, watch.Object{Namespace: "shop", Name: "www"}, Event{})
+	}
 	const terminating = `{"kind":"Status","reason":"Forbidden","details":{"causes":[{"reason":"NamespaceTerminating"}]},"code":403}`
-	if err := errorOfRefusedEvent(http.StatusForbidden, []byte(terminating)); err != nil {
+	if err := create(http.StatusForbidden, terminating); err != nil {
 		t.Errorf("a namespace that is being deleted: %v, want no error", err)
 	}
-	if err := errorOfRefusedEvent(http.StatusForbidden, []byte(`{"reason":"Forbidden"}`)); !errors.Is(err, ErrForbidden) {
-		t.Errorf("a missing permission: %v, want %v", err, ErrForbidden)
+	if err := create(http.StatusForbidden, `{"reason":"Forbidden"}`); !listwatch.Refused(err, http.StatusForbidden) {
+		t.Errorf("a missing permission: %v, want status 403", err)
 	}
-	if err := errorOfRefusedEvent(http.StatusBadGateway, []byte("<html>")); err == nil || errors.Is(err, ErrForbidden) {
+	if err := create(http.StatusBadGateway, "<html>"); err == nil || listwatch.Refused(err, http.StatusForbidden) {
 		t.Errorf("a failing proxy: %v, want another error", err)
 	}
 }

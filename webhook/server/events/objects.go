@@ -1,14 +1,13 @@
 package events
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"log/slog"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status/report"
 )
 
@@ -21,29 +20,19 @@ const (
 	surveyCostFactor = 400
 	minPause         = 2 * time.Second
 	maxPause         = 15 * time.Second
-
-	// forbiddenRetry is the time after which a namespace that has refused an Event is tried again.
-	forbiddenRetry = 10 * time.Minute
 )
 
 // Objects creates the Events on the objects that request names. Only one goroutine may use it.
 type Objects struct {
-	create func(context.Context, claim.Ref, Event) error
-	log    *slog.Logger
-	limit  *rate.Limiter
-
-	schedule    *schedule
-	listedAt    time.Time            // of the last survey
-	forbiddenAt map[string]time.Time // by namespace
-	isFailing   bool                 // the last attempt has failed
+	sender   *Sender
+	limit    *rate.Limiter
+	schedule *schedule
+	listedAt time.Time // of the last survey
 }
 
 // NewObjects returns an Objects that continues with the open Events of the last leader. open is nil if they are unknown.
-func NewObjects(log *slog.Logger, create func(context.Context, claim.Ref, Event) error, open *Open) *Objects {
-	return &Objects{
-		create: create, log: log, limit: rate.NewLimiter(eventsPerSecond, eventBurst),
-		schedule: newSchedule(open, time.Now()), forbiddenAt: map[string]time.Time{},
-	}
+func NewObjects(sender *Sender, open *Open) *Objects {
+	return &Objects{sender: sender, limit: rate.NewLimiter(eventsPerSecond, eventBurst), schedule: newSchedule(open, time.Now())}
 }
 
 // Progress says when Objects.Update must be called again, and what must be stored.
@@ -64,14 +53,23 @@ func (o *Objects) Update(ctx context.Context, surveySince func(time.Time) report
 	due, isWaiting := o.schedule.update(&survey, start)
 	progress := Progress{Pause: min(max(surveyCostFactor*time.Since(start), minPause), maxPause)}
 
+	// What has failed comes last, so that neither a namespace nor an object can use up the attempts of the others.
+	retryAt := func(r *dueReport) time.Time { return o.sender.refused.Until(r.Object.Namespace) }
+	slices.SortStableFunc(due, func(a, b dueReport) int {
+		return cmp.Or(retryAt(&a).Compare(retryAt(&b)), a.entry.failedAt.Compare(b.entry.failedAt))
+	})
+	dueAgainAt := func(at time.Time) {
+		if progress.DueAt.IsZero() || at.Before(progress.DueAt) {
+			progress.DueAt = at
+		}
+	}
 	for i := range due {
-		if o.limit.Tokens() < 1 {
-			progress.DueAt = time.Now().Add(maxPause) // a survey costs more than the few Events that an earlier one could create
+		if isOutdated := time.Since(start) > maxPause; isOutdated || o.limit.Tokens() < 1 {
+			dueAgainAt(time.Now().Add(maxPause)) // a survey costs more than the few Events that an earlier one could create
 			break
 		}
-		if !o.tell(ctx, &due[i], &survey) {
-			isWaiting = true
-			break
+		if r := &due[i]; !o.sender.mayTry(r.Object.Namespace) || !o.tell(ctx, r, &survey) {
+			dueAgainAt(retryAt(r))
 		}
 	}
 	if isWaiting {
@@ -81,51 +79,23 @@ func (o *Objects) Update(ctx context.Context, surveySince func(time.Time) report
 	return progress
 }
 
-// tell creates the Event of a report, unless it exists or is not allowed. It returns false if the attempt should be repeated.
+// tell creates the Event of a report, unless it exists. It returns false if the attempt should be repeated.
 func (o *Objects) tell(ctx context.Context, r *dueReport, survey *report.Survey) (isDone bool) {
-	now := time.Now()
-	if now.Sub(o.forbiddenAt[r.Object.Namespace]) < forbiddenRetry {
-		o.schedule.noteTold(r, "", now)
-		delete(o.schedule.last, keyOf(r.Object.Ref, r.View))
-		return true
-	}
-	message := survey.Message(&r.Report)
-	event, isNew := o.schedule.eventFor(r, message, now)
-	if isNew {
-		err := o.send(ctx, r.Object.Ref, event)
-		if isOutdated := errors.Is(err, ErrExists) && !r.entry.mayBeTold; isOutdated { // the state has ended since, and begun again
+	now, message := time.Now(), survey.Message(&r.Report)
+	if event, isNew := o.schedule.eventFor(r, message, now); isNew {
+		o.limit.Reserve()
+		isDelivered, existed := o.sender.send(ctx, r.Object.Ref, event)
+		if existed && !r.entry.mayBeTold { // the state has ended since, and begun again
 			event.ID = ""
-			err = o.send(ctx, r.Object.Ref, event)
+			o.limit.Reserve()
+			isDelivered, _ = o.sender.send(ctx, r.Object.Ref, event)
 		}
-		if !o.accept(ctx, r, err) {
+		if !isDelivered {
+			r.entry.failedAt = now
 			return false
 		}
 	}
 	o.schedule.noteTold(r, message, now)
 	o.schedule.noteLast(r, survey, now)
 	return true
-}
-
-func (o *Objects) send(ctx context.Context, object claim.Ref, event Event) error {
-	o.limit.Reserve()
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	return o.create(ctx, object, event)
-}
-
-// accept logs the first of similar errors, and reports whether another attempt would have the same result.
-func (o *Objects) accept(ctx context.Context, r *dueReport, err error) bool {
-	level := slog.LevelInfo // the permission is optional, and a correct setup must be quiet without it
-	if r.Level == report.Warning {
-		level = slog.LevelWarn
-	}
-	wasFailing, isForbidden := o.isFailing, errors.Is(err, ErrForbidden)
-	o.isFailing = err != nil && !isForbidden && !errors.Is(err, ErrExists)
-	if o.isFailing && !wasFailing && ctx.Err() == nil || isForbidden && len(o.forbiddenAt) == 0 {
-		o.log.Log(ctx, level, "cannot create Events on the objects that request names", "error", err)
-	}
-	if isForbidden {
-		o.forbiddenAt[r.Object.Namespace] = time.Now()
-	}
-	return !o.isFailing
 }

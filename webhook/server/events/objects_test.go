@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/server/events"
 	"github.com/spokedns/spokedns/webhook/status/report"
@@ -46,18 +48,19 @@ func inCluster(t *testing.T, test func(*cluster)) {
 }
 
 func (c *cluster) restart() {
-	c.objects = events.NewObjects(slog.New(slog.NewTextHandler(&c.log, nil)), func(_ context.Context, ref claim.Ref, e events.Event) error {
+	sender := events.NewSender(slog.New(slog.NewTextHandler(&c.log, nil)), func(_ context.Context, ref claim.Ref, e events.Event) error {
 		c.requests++
 		if c.refuse != nil && c.refuse(ref) != nil {
 			return c.refuse(ref)
 		}
 		if id := ref.String() + e.ID; e.ID != "" && c.ids[id] {
-			return events.ErrExists
+			return &listwatch.Refusal{Code: http.StatusConflict}
 		}
 		c.ids[ref.String()+e.ID] = true
 		c.created = append(c.created, fmt.Sprint(ref.Name, " ", e.Type, " ", e.Reason, " ", e.Message))
 		return nil
-	}, c.open)
+	})
+	c.objects = events.NewObjects(sender, c.open)
 }
 
 // put creates or changes an Ingress, which is given as namespace/name.
@@ -219,7 +222,7 @@ func TestManyNamesCauseFewRequestsAndDelayNoOtherTeam(t *testing.T) {
 	}
 }
 
-func TestAFailedEventIsRetriedUnlessItIsForbidden(t *testing.T) {
+func TestAFailedEventIsRetried(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.refuse = func(claim.Ref) error { return errors.New("timeout") }
 		c.set("shop/www", report.Published, report.Changed, "A 10.0.0.1")
@@ -228,7 +231,7 @@ func TestAFailedEventIsRetriedUnlessItIsForbidden(t *testing.T) {
 		c.expect(time.Minute, "www Normal NamePublished A 10.0.0.1")
 
 		c.requests = 0
-		c.refuse = func(claim.Ref) error { return events.ErrForbidden }
+		c.refuse = func(claim.Ref) error { return &listwatch.Refusal{Code: http.StatusForbidden, Message: "no permission"} }
 		for _, object := range []string{"a/1", "a/2", "b/1"} {
 			c.set(object, report.Held, report.Warning, "")
 		}
@@ -236,6 +239,40 @@ func TestAFailedEventIsRetriedUnlessItIsForbidden(t *testing.T) {
 		log := c.log.String()
 		if c.requests != 2 || strings.Count(log, "timeout") != 1 || strings.Count(log, "permission") != 1 {
 			c.t.Errorf("got %d requests, want one for each namespace, and each error once in:\n%s", c.requests, log)
+		}
+		c.refuse = nil
+		c.created = nil
+		if c.run(3 * time.Minute); len(c.created) != 3 {
+			c.t.Errorf("got the Events %q after the permission was granted, want three", c.created)
+		}
+	})
+}
+
+func TestWhatRefusesEventsDoesNotStopTheOthers(t *testing.T) {
+	for _, strict := range []string{"strict/www", "shop/strict"} {
+		inCluster(t, func(c *cluster) {
+			c.refuse = func(ref claim.Ref) error {
+				if strings.Contains(ref.String(), "strict") {
+					return &listwatch.Refusal{Code: http.StatusUnprocessableEntity}
+				}
+				return nil
+			}
+			c.set("shop/old", report.Held, report.Warning, "paused")
+			time.Sleep(time.Second)
+			c.set(strict, report.Held, report.Warning, "refused")
+			c.expect(time.Minute, "old Warning NameHeld paused")
+			if c.requests > 8 {
+				c.t.Errorf("%s: got %d requests in a minute", strict, c.requests)
+			}
+		})
+	}
+}
+
+func TestAnEventFollowsTheDigitsOfItsFacts(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for _, host := range []string{"pr-101.exmaple.org", "pr-102.exmaple.org"} {
+			c.set("shop/www", report.OutsideZones, report.Remark, host)
+			c.expect(2*time.Minute, "www Normal NameOutsideZones "+host)
 		}
 	})
 }

@@ -61,8 +61,8 @@ func (p *Pod) Due(problems []problem.Problem, isKnown func(view string) bool, no
 			state = &podProblem{since: now}
 		}
 		p.current[key] = state
-		if message := strings.Join(messages[key], "; "); state.isDue(key.kind, gistOf(message), now) {
-			state.toldAt, state.told = now, gistOf(message)
+		if message := strings.Join(messages[key], "; "); state.isDue(key.kind, Gist(message), now) {
+			state.toldAt, state.told = now, Gist(message)
 			due = append(due, Event{Type: corev1.EventTypeWarning, Reason: string(key.kind), Message: message})
 			if key.kind.StopsChanges() {
 				p.stopped[key.view] = now

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -48,6 +49,7 @@ type entry struct {
 	told       uint64 // a hash of the gist of the last Event, or 0
 	toldAt     time.Time
 	toldPeriod int64
+	failedAt   time.Time // when its Event has last been refused
 }
 
 // dueReport is a report whose Event is due.
@@ -130,7 +132,7 @@ func (s *schedule) entryOf(r *report.Report, all []report.Report, survey *report
 		if e == nil {
 			e = &entry{Subject: r.Subject, mayBeTold: isFirstSurvey && (last.isOpen || !s.knowsPast || !isState(r.Subject))}
 		}
-		e.follow(r, maphash.Comparable(s.seed, [3]any{r.Hosts[0], len(r.Hosts), gistOf(r.Why)}), now)
+		e.follow(r, maphash.String(s.seed, strings.Join(r.Hosts, " ")+" "+Gist(r.Why)), now)
 		return e
 	case r.Level == report.Changed && last.reports(r, survey):
 		return nil
@@ -252,16 +254,16 @@ func (s *schedule) eventFor(r *dueReport, message string, now time.Time) (_ Even
 		event.Type = corev1.EventTypeWarning
 	}
 	if r.Reason != report.Published {
-		event.ID = fmt.Sprint(r.Reason, gistOf(message), r.View, periodOf(r.Object, now))
+		event.ID = fmt.Sprint(r.Reason, Gist(message), r.View, periodOf(r.Object, now))
 	}
 	isRepeat := isLasting(r.Subject) && r.entry.toldPeriod != periodOf(r.Object, now)
-	return event, isRepeat || r.entry.told != maphash.String(s.seed, gistOf(message))
+	return event, isRepeat || r.entry.told != maphash.String(s.seed, Gist(message))
 }
 
 // noteTold stores that a report needs no further Event for now.
 func (s *schedule) noteTold(r *dueReport, message string, now time.Time) {
 	e := r.entry
-	e.told, e.toldAt, e.toldPeriod = maphash.String(s.seed, gistOf(message)), now, periodOf(r.Object, now)
+	e.told, e.toldAt, e.toldPeriod = maphash.String(s.seed, Gist(message)), now, periodOf(r.Object, now)
 	e.isChanged, e.mayBeTold = false, false
 }
 
