@@ -83,7 +83,15 @@ func (c *Chart) load() (*helmchart.Chart, error) {
 	if err != nil {
 		return nil, err
 	}
-	return loader.LoadFiles(files)
+	chart, err := loader.LoadFiles(files)
+	if err != nil {
+		return nil, err
+	}
+	// No CRDs are installed, so by default, a cluster need not grant the permissions for DNSNames.
+	if roles, _ := chart.Values["rbac"].(map[string]any); roles["dnsNames"] != nil {
+		roles["dnsNames"] = false
+	}
+	return chart, nil
 }
 
 // Render returns the objects of a release, without access to a cluster. An error in the values is a [ValuesError].
