@@ -130,6 +130,7 @@ generate: .tools/controller-gen ## Regenerate the reference documentation, the C
 	@go generate ./...
 	@.tools/controller-gen object crd paths=./corednsconfig/api/v1alpha1 output:crd:dir=corednsconfig/api/v1alpha1
 	@.tools/controller-gen object crd paths=./zonecontroller/api/v1alpha1 output:crd:dir=zonecontroller/api/v1alpha1
+	@.tools/controller-gen crd paths=./webhook/server/dnsnames/v1alpha1 output:crd:dir=charts/webhook/crds
 	@cd release && go run ./generate
 
 .PHONY: fmt

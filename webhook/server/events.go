@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/server/events"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -49,6 +50,16 @@ type surveyInputs struct {
 	isStopped     bool // outages begin and end without a request of external-dns
 }
 
+func (s *Server) surveyInputsOf(p *status.Judge) surveyInputs {
+	inputs := surveyInputs{
+		weak.Make(p.Provider), p.RecordsIdentity(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems()),
+	}
+	if p.Settled() { // further synchronizations have the same result, so surveys are only needed to repeat Events
+		inputs.externalDNSAt = inputs.externalDNSAt.Truncate(time.Minute)
+	}
+	return inputs
+}
+
 // keepObjectEvents creates the Events on objects while this replica is the leader, until ctx ends. No change of a record waits for it.
 func (s *Server) keepObjectEvents(ctx context.Context) {
 	var objects *events.Objects
@@ -61,12 +72,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 			objects = nil // the other leader creates Events meanwhile
 			continue
 		}
-		inputs := surveyInputs{
-			weak.Make(p.Provider), p.RecordsIdentity(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems()),
-		}
-		if p.Settled() { // further synchronizations have the same result, so surveys are only needed to repeat Events
-			inputs.externalDNSAt = inputs.externalDNSAt.Truncate(time.Minute)
-		}
+		inputs := s.surveyInputsOf(p)
 		isUnchanged := objects != nil && inputs == last && !inputs.isStopped && !progress.IsDue(time.Now())
 		if isUnchanged || s.watcher.Synced() != nil {
 			continue

@@ -227,6 +227,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 		go s.followObjectTargets(ctx)
 		go s.keepPodEvents(ctx)
 		go s.keepObjectEvents(ctx)
+		go s.keepDNSNames(ctx)
 	}
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
