@@ -42,11 +42,11 @@ func TestValuesDecideWhichImagesAndCRDsAreNeeded(t *testing.T) {
 		example, addition, programs string
 		crds                        int
 	}{
-		{example: "quickstart", programs: "webhook"},
-		{example: "quickstart", addition: "webhook: {image: {tag: " + source.Release + "-mine}}"},
-		{example: "quickstart", addition: "webhook: {image: {repository: " + registry + "/webhook-mirror}}"},
-		{example: "quickstart", addition: "webhook: {image: {digest: 'sha256:" + strings.Repeat("0", 64) + "'}}"},
-		{example: "changing-address", programs: "ipcontroller webhook"},
+		{example: "quickstart", programs: "webhook", crds: 1},
+		{example: "quickstart", addition: "webhook: {image: {tag: " + source.Release + "-mine}}", crds: 1},
+		{example: "quickstart", addition: "webhook: {image: {repository: " + registry + "/webhook-mirror}}", crds: 1},
+		{example: "quickstart", addition: "webhook: {image: {digest: 'sha256:" + strings.Repeat("0", 64) + "'}}", crds: 1},
+		{example: "changing-address", programs: "ipcontroller webhook", crds: 1},
 		{example: "zones-as-objects", programs: "zonecontroller", crds: 3},
 		{example: "landscape-center", addition: "install: {corednsconfig: false}", programs: "corednsconfig"}, // for the central DNS
 		{example: "landscape-center", programs: "corednsconfig webhook", crds: 1},                             // for joining clusters
@@ -59,6 +59,9 @@ func TestValuesDecideWhichImagesAndCRDsAreNeeded(t *testing.T) {
 		programs := rendered.programs(registry, source.Release)
 		if crds := strings.Count(rendered.crds(), "\nkind: "); strings.Join(programs, " ") != c.programs || crds != c.crds {
 			t.Errorf("%+v: got %q and %d CRDs", c, programs, crds)
+		}
+		if isWebhook := c.example == "quickstart" || c.example == "changing-address"; areOptional(rendered.crds()) != isWebhook {
+			t.Errorf("%+v: only the webhook works without its CRD", c)
 		}
 
 		r.values.files = append(valuesFiles(t, tagValues(programs, "new")), r.values.files...)

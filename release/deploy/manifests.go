@@ -34,6 +34,11 @@ func (m manifests) crds() string {
 	return strings.Join(slices.DeleteFunc(strings.Split(string(m), separator), isOther), separator)
 }
 
+// areOptional reports whether the only CustomResourceDefinition of a release is that of DNSNames.
+func areOptional(crds string) bool {
+	return strings.Count(crds, "\nkind: ") == 1 && strings.Contains(crds, "\n  name: dnsnames.dns.spokedns.io\n")
+}
+
 // contents is what the objects of a release say about its pods.
 type contents struct {
 	pods   []corev1.PodSpec // of the workloads and hooks

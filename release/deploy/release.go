@@ -22,6 +22,7 @@ type release struct {
 	cluster
 	name, chart string
 	values      userValues
+	skipsCRDs   bool // the user may not create them, and the release works without them
 }
 
 // render builds the chart's dependencies, and returns the objects of the release.
@@ -35,7 +36,8 @@ func (r release) render(ctx context.Context) (manifests, error) {
 
 // install installs or upgrades the release, and also its CRDs, which Helm never upgrades. The user's values override the defaults.
 func (r release) install(ctx context.Context, crds, defaults string) error {
-	if crds != "" {
+	r.skipsCRDs = areOptional(crds) && quiet(r.kubectl(ctx, "auth", "can-i", "patch", "customresourcedefinitions")).Run() != nil
+	if crds != "" && !r.skipsCRDs {
 		apply := r.kubectl(ctx, "apply", "--server-side", "--force-conflicts", "--filename=-")
 		apply.Stdin = strings.NewReader(crds)
 		if err := show(apply); err != nil {
@@ -82,7 +84,8 @@ func (r release) upgrade(ctx context.Context, defaults string) error {
 	fmt.Println("Helm waits up to five minutes for the pods, and Helm 3 also for load balancers. After Ctrl-C, you can deploy again.")
 	// A running pod would get new values and Secrets up to two minutes later, and doctor would check the old ones.
 	newPod := "--set-string=webhook.podAnnotations.deployed-at=" + time.Now().UTC().Format(time.RFC3339)
-	upgrade := r.helm(ctx, r.values.after("upgrade", "--install", r.name, r.chart, "--create-namespace", "--wait", newPod, "--values=-")...)
+	args := r.values.after("upgrade", "--install", r.name, r.chart, "--create-namespace", "--wait", newPod, "--values=-")
+	upgrade := r.helm(ctx, append(args, "--skip-crds="+strconv.FormatBool(r.skipsCRDs))...)
 	upgrade.Stdin = strings.NewReader(defaults)
 	upgrade.Stdout, upgrade.Stderr = os.Stdout, nil
 	messages, err := upgrade.StderrPipe()
