@@ -251,6 +251,8 @@ serviceAccount:
 rbac:
   # Create the RBAC objects. Otherwise, see docs/kubernetes.md.
   create: true
+  # Let the webhook write DNSNames, and the users of each namespace read theirs (docs/teams.md). false deletes them.
+  dnsNames: true
   # Additional rules of the ClusterRole, for sources whose permissions the chart does not know.
   extraRules: []
 

@@ -383,8 +383,8 @@ func argsForOneRunWithoutWebhook(chartArgs []string, kubeconfig string) []string
 // checkReadPermissionsInUse checks that the webhook's log names each resource that it may read.
 func checkReadPermissionsInUse(r release, output string) error {
 	for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
-		if strings.HasSuffix(role.Name, ":external-dns") {
-			continue
+		if strings.HasSuffix(role.Name, ":external-dns") || strings.Contains(role.Name, ":dnsnames") {
+			continue // TestATeamReadsItsOwnDNSNames uses the roles for DNSNames
 		}
 		for _, resource := range readableResources(role.Rules) {
 			if strings.HasSuffix(resource, ".x-k8s.io") {

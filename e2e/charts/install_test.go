@@ -83,7 +83,7 @@ func (s server) updatesCRDs(t *testing.T) {
 	page := readFile(t, stack.Root(), "docs", "upgrading.md")
 	// For example: kubectl apply --server-side --force-conflicts --filename charts/zonecontroller/crds
 	lines := regexp.MustCompile(`(?m)^ *(kubectl apply .* charts/(\w+)/crds)\b`).FindAllStringSubmatch(page, -1)
-	const chartsWithCRDs = 2
+	const chartsWithCRDs = 3
 	if len(lines) != chartsWithCRDs {
 		t.Fatalf("docs/upgrading.md shows %d lines that update CRDs: %q", len(lines), lines)
 	}

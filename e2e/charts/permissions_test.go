@@ -83,6 +83,19 @@ func TestWebhookPermissionsMatchTheDocs(t *testing.T) {
 	}
 }
 
+func TestPermissionsForDNSNamesMatchTheDocs(t *testing.T) {
+	const name = "dns:dns-webhook:dnsnames"
+	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "fullnameOverride=dns-webhook")
+	role := get[rbacv1.ClusterRole](r, "ClusterRole", name)
+	if diff := cmp.Diff(flattenRules(documented(t, "kubernetes.md", name)), flattenRules(role.Rules)); diff != "" {
+		t.Errorf("documented -, chart +:\n%s", diff)
+	}
+	want := []string{"get dnsnames.dns.spokedns.io *", "list dnsnames.dns.spokedns.io *", "watch dnsnames.dns.spokedns.io *"}
+	if diff := cmp.Diff(want, flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", name+"-view").Rules)); diff != "" {
+		t.Errorf("for teams: want -, got +:\n%s", diff)
+	}
+}
+
 // With the registry crd, external-dns stores ownership in DNSRecords of its own namespace.
 func TestTheCRDRegistryGetsItsPermissions(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.registry=crd")
@@ -136,7 +149,7 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 		},
 		"openshift-route": {webhook: read("routes.route.openshift.io"), externalDNS: read("routes.route.openshift.io")},
 	} {
-		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.sources={"+source+"}")
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "rbac.dnsNames=false,externalDNS.sources={"+source+"}")
 		got := map[string][]string{}
 		for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
 			got[role.Name] = flattenRules(role.Rules)

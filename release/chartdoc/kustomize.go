@@ -28,7 +28,7 @@ func Kustomize(ctx context.Context, root, helm string) (map[string]string, error
 
 // withoutHelm renders a chart without Helm's hooks, labels and comments.
 func withoutHelm(ctx context.Context, helm, chart, values string) (string, error) {
-	cmd := exec.CommandContext(ctx, helm, "template", "spokedns", chart, "--namespace", "dns", "--no-hooks",
+	cmd := exec.CommandContext(ctx, helm, "template", "spokedns", chart, "--namespace", "dns", "--no-hooks", "--include-crds",
 		"--kube-version", "v1.29.0", "--values", values)
 	out, err := cmd.Output()
 	if err != nil {

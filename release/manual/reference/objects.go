@@ -44,7 +44,7 @@ type field struct {
 
 // fieldLists returns the description and the fields of each CRD, by kind.
 func fieldLists(root string) (map[string]string, error) {
-	paths, err := filepath.Glob(filepath.Join(root, "*", "api", "v1alpha1", "*.yaml"))
+	paths, err := filepath.Glob(filepath.Join(root, "charts", "*", "crds", "*.yaml"))
 	if err != nil {
 		return nil, err
 	}
