@@ -36,6 +36,9 @@ func (s *Server) keepPodEvents(ctx context.Context) {
 }
 
 func (s *Server) updatePodEvents() {
+	if s.cluster == nil {
+		return
+	}
 	scope := s.scope()
 	s.podOutbox.Add(s.podEvents.Due(scope.problems(s.allProblems()), scope.hasProblemsOf, time.Now())...)
 }
