@@ -33,3 +33,15 @@ func NotASCII(s string) bool {
 	}
 	return false
 }
+
+// Unicode is the reverse of ASCII. It does not change a name that it cannot convert.
+func Unicode(name string) string {
+	if !strings.Contains(name, "xn--") {
+		return name
+	}
+	converted, err := idna.Punycode.ToUnicode(name)
+	if err != nil {
+		return name
+	}
+	return converted
+}
