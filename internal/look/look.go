@@ -11,9 +11,9 @@ import (
 	"html/template"
 	"maps"
 	"net/http"
+	"regexp"
+	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 )
 
 //go:embed style.css
@@ -39,6 +39,7 @@ func Page(source string, now time.Time, own template.FuncMap) (*template.Templat
 		"clock":    func(at time.Time) string { return Clock(now, at) },
 		"machine":  func(at time.Time) string { return at.UTC().Format(time.RFC3339) },
 		"sentence": Sentence,
+		"message":  Message,
 		"css":      func() template.CSS { return template.CSS(style) },
 	}
 	maps.Copy(funcs, own)
@@ -66,13 +67,22 @@ func Serve(w http.ResponseWriter, status int, draw func(*bytes.Buffer) error) {
 	_, _ = w.Write(b.Bytes()) // fails only if the client has closed the connection
 }
 
-// Sentence capitalizes the first letter, because messages of programs start in lower case.
+var (
+	firstWord = regexp.MustCompile(`^[a-z]+[,:]?( |$)`) // not an identifier, such as a host name or a setting
+	quoted    = regexp.MustCompile("`([^`]+)`")
+)
+
+// Sentence capitalizes the first word unless it is an identifier, because messages of programs start in lower case.
 func Sentence(s string) string {
-	if s == "" {
-		return ""
+	if !firstWord.MatchString(s) {
+		return s
 	}
-	first, n := utf8.DecodeRuneInString(s)
-	return string(unicode.ToUpper(first)) + s[n:]
+	return strings.ToUpper(s[:1]) + s[1:]
+}
+
+// Message returns the Sentence for a message of a program, with its commands in backticks as code.
+func Message(s string) template.HTML {
+	return template.HTML(quoted.ReplaceAllString(template.HTMLEscapeString(Sentence(s)), "<code>$1</code>")) // escaped here
 }
 
 const day = 24 * time.Hour

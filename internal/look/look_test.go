@@ -7,7 +7,24 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/spokedns/spokedns/internal/look"
 )
+
+func TestMessagesKeepTheirIdentifiers(t *testing.T) {
+	for message, want := range map[string]string{
+		"":                            "",
+		"held: run `spokedns <b>` `":  "Held: run <code>spokedns &lt;b&gt;</code> `",
+		"shop.exmaple.org is missing": "shop.exmaple.org is missing",
+		"views[0] is wrong":           "views[0] is wrong",
+		"external-dns pauses":         "external-dns pauses",
+		"dryRun is set":               "dryRun is set",
+	} {
+		if got := string(look.Message(message)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
 
 // TestContrast checks the contrasts that WCAG 2 requires: 4.5:1 for text, and 3:1 for graphics with a meaning.
 func TestContrast(t *testing.T) {

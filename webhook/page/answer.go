@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +18,14 @@ type answer struct {
 
 // sentenceEnd matches the end of the first sentence of a reason. Advice follows it.
 var sentenceEnd = regexp.MustCompile(`\. [A-Z]`)
+
+// CutAdvice splits a reason after its first sentence.
+func CutAdvice(why string) (reason, advice string) {
+	if end := sentenceEnd.FindStringIndex(why); end != nil {
+		return why[:end[0]], why[end[1]-1:]
+	}
+	return why, ""
+}
 
 func (e Explanation) answer() answer {
 	var parts []string
@@ -55,10 +64,8 @@ func inViews(names []status.Name) string {
 
 func problemOf(n *status.Name, where string) answer {
 	a := answer{state: n.State.Text() + where, toDo: toDo(n), why: n.Why}
-	reason := strings.TrimPrefix(n.Why, n.State.Text()+": ")
-	if end := sentenceEnd.FindStringIndex(reason); end != nil {
-		reason, a.toDo = reason[:end[0]], reason[end[1]-1:]
-	}
+	reason, advice := CutAdvice(strings.TrimPrefix(n.Why, n.State.Text()+": "))
+	a.toDo = cmp.Or(advice, a.toDo)
 	if reason != "" {
 		a.state += ": " + reason
 	}

@@ -7,10 +7,10 @@ import (
 	"io"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/idn"
 	"github.com/spokedns/spokedns/internal/look"
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -31,9 +31,22 @@ var zonesHTML string
 type All struct {
 	Now     time.Time
 	Version string
-	Names
-	Query status.Query
-	Zones []string
+	Health  view.Health
+	Zones   []string
+	Owners  []view.Owner
+	Query   status.Query
+	Ignored []string // why parameters of the URL are not in Query
+	status.RowPage
+}
+
+// NewAll returns the page that the parameters of a URL select.
+func NewAll(s Source, parameters url.Values, now time.Time) All {
+	q, err := parseQuery(parameters, rowStates())
+	all := All{Now: now, Health: s.Health(), Zones: s.Zones(), Owners: s.Owners(q), Query: q, RowPage: status.PageOf(s.Rows(), q)}
+	if err != nil {
+		all.Ignored = strings.Split(err.Error(), "\n")
+	}
+	return all
 }
 
 // Render writes the page.
@@ -46,6 +59,8 @@ type One struct {
 	Explanation
 	Cluster string // see view.Health
 	Problem string // why the name cannot be explained; empty if it can
+
+	From status.Query // that of the list from which the user has come
 }
 
 // Render writes the page.
@@ -56,7 +71,7 @@ func renderZones(w io.Writer, s Source) error {
 	if err := s.WriteZones(&text); err != nil {
 		return err
 	}
-	all := All{Now: time.Now(), Names: Names{Health: s.Health()}}
+	all := All{Now: time.Now(), Health: s.Health()}
 	return render(w, zonesHTML, all.Now, struct{ Mood, Cluster, Text string }{all.Mood(), all.Health.Cluster, text.String()})
 }
 
@@ -74,10 +89,11 @@ func breakAtDots(host string) template.HTML {
 
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
-		"mark": mark, "states": status.States, "situations": status.Situations, "kubectl": Kubectl, "part": part,
+		"mark": mark, "rowMark": rowMark, "states": rowStates, "situations": status.Situations, "kubectl": Kubectl, "part": part,
 		"brief": Brief, "doing": describeCall, "word": status.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
-		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines, "table": All.table, "counts": All.counts,
+		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines, "unicode": idn.Unicode, "link": withQuery,
 		"showsSituation": showsSituation, "isFailing": All.isFailing, "hasOwnReason": All.hasOwnReason, "noteMark": All.noteMark,
+		"warnings": Explanation.warnings, "hints": Explanation.hints,
 	})
 	if err != nil {
 		return err
@@ -97,12 +113,20 @@ func mark(s status.State) string {
 	switch s {
 	case status.Failed, status.Refused:
 		return bad
-	case status.Held, status.LeftAlone, status.Waiting, status.Leaving:
+	case status.Held, status.LeftAlone, status.Waiting, status.Leaving, status.WithProblem:
 		return warning
 	case status.Published:
 		return good
 	}
 	return ""
+}
+
+// rowMark returns the color of a row.
+func rowMark(r status.Row) string {
+	if r.IsProblem && mark(r.State) != bad {
+		return warning
+	}
+	return mark(r.State)
 }
 
 // ownerMark returns the color of an owner's state.
@@ -141,63 +165,58 @@ func (a All) Mood() string {
 	switch {
 	case a.Silent(), slices.ContainsFunc(a.Health.Backends, a.isFailing), problem.IsStopped(a.Health.Problems), len(a.Health.Stopped) > 0:
 		return bad
-	case len(a.Health.Notes) > 0 || a.Count("failed")+a.Count("refused") > 0:
+	case len(a.Health.Notes) > 0 || a.Problems > 0:
 		return warning
 	}
 	return good
 }
 
-// Count returns the number of all names that have a state in any view, independent of the filters.
-func (a All) Count(state string) int { return a.counts().All[status.State(state)] }
-
-// First returns the number of the first name on the page.
-func (a All) First() int { return a.counts().Before + 1 }
-
-// Last returns the number of the last name on the page.
-func (a All) Last() int {
-	if a.Hosts.All == nil { // see counts
-		return a.Before + len(a.Listing.Names)
+// Columns returns the views that the table shows.
+func (a All) Columns() (views []string) {
+	for _, b := range a.Health.Backends {
+		if a.Query.View == "" || a.Query.View == b.View {
+			views = append(views, b.View)
+		}
 	}
-	return a.Hosts.Before + len(a.table().Rows)
+	return views
 }
+
+// First returns the number of the first row on the page.
+func (a All) First() int { return a.Before + 1 }
+
+// Last returns the number of the last row on the page.
+func (a All) Last() int { return a.Before + len(a.Rows) }
 
 // Link returns the URL of the first page with the current filters, but with the filter key set to value. An empty value removes the filter.
 func (a All) Link(key, value string) string {
-	q := url.Values{}
-	filters := map[string]string{
-		"q": a.Query.Text, "view": a.Query.View, "zone": a.Query.Zone, "state": string(a.Query.State), "namespace": a.Query.Namespace,
-		"owner": a.Query.Owner, "situation": string(a.Query.Situation),
-	}
-	for k, v := range filters {
-		if v != "" {
-			q.Set(k, v)
-		}
-	}
-	if a.Query.Limit != 0 {
-		q.Set("limit", strconv.Itoa(a.Query.Limit))
-	}
-	q.Del(key)
+	filters := filtersOf(a.Query)
+	filters.Del("after")
+	filters.Del(key)
 	if value != "" {
-		q.Set(key, value)
+		filters.Set(key, value)
 	}
-	return "?" + q.Encode()
+	return "?" + filters.Encode() + "#names" // on a phone, the list is below the first screen
 }
 
-// Mood returns the color of the worst view.
+// JSON returns the URL of the matching rows of all pages.
+func (a All) JSON() string {
+	a.Query.After, a.Query.Limit = "", 0
+	return withQuery("rows", a.Query)
+}
+
+// Mood returns the color of the worst view or object.
 func (o One) Mood() string {
-	worst := good
-	for _, n := range o.Views {
-		switch mark(n.State) {
-		case bad:
-			return bad
-		case warning:
-			worst = warning
-		}
+	var marks []string
+	for i := range o.Views {
+		marks = append(marks, mark(o.Views[i].State))
 	}
-	if o.Problem != "" {
+	switch {
+	case o.Problem != "" || slices.Contains(marks, bad):
 		return bad
+	case len(o.Problems) > 0 || slices.Contains(marks, warning):
+		return warning
 	}
-	return worst
+	return good
 }
 
 // Brief lists the first four values of a name's records in one line: "A 10.0.0.1, 10.0.0.2, AAAA fd00::1".

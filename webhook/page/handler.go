@@ -2,14 +2,13 @@ package page
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,13 +24,13 @@ const (
 	readTimeout   = 2 * time.Second // for reading a name's objects from the API server
 	queryTimeout  = 2 * time.Second // for querying the DNS servers for a name
 	rereadTimeout = 4 * time.Second // for reading its records, within the rate limit of a DNS service
-	maxNames      = 1000            // on a page
 )
 
 // Handler serves the names of a source, which is nil while no configuration is active:
 //
-//	/                  all names, divided into pages
-//	/names             the same as JSON
+//	/                  a row for each name and object, divided into pages
+//	/rows              the same as JSON, without pages
+//	/names             each name in each view with all details, as JSON
 //	/name/{name}       the state of a name
 //	/names/{name}      the same as JSON
 //	/objects/{kind}/{namespace}/{name}  the names that a Kubernetes object requests, as JSON
@@ -48,16 +47,23 @@ func Handler(source func() Source, version string) http.Handler {
 		})
 	}
 	serve("/{$}", func(w http.ResponseWriter, r *http.Request, s Source) {
-		q, err := query(r.URL.Query())
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		all := All{Now: time.Now(), Version: version, Names: Names{s.Health(), s.Names(q)}, Query: q, Zones: s.Zones()}
+		all := NewAll(s, r.URL.Query(), time.Now())
+		all.Version = version
 		look.Serve(w, http.StatusOK, func(b *bytes.Buffer) error { return all.Render(b) })
 	})
+	serve("/rows", func(w http.ResponseWriter, r *http.Request, s Source) {
+		q, err := parseQuery(r.URL.Query(), rowStates())
+		if q.After != "" || q.Limit != 0 {
+			err = errors.New("after and limit are not supported, because the response has all rows")
+		}
+		if err != nil {
+			sendJSON(w, http.StatusBadRequest, Problem{err.Error()})
+			return
+		}
+		sendRows(w, s, q)
+	})
 	serve("/names", func(w http.ResponseWriter, r *http.Request, s Source) {
-		q, err := query(r.URL.Query())
+		q, err := parseQuery(r.URL.Query(), status.States())
 		if err != nil {
 			sendJSON(w, http.StatusBadRequest, Problem{err.Error()})
 			return
@@ -67,6 +73,7 @@ func Handler(source func() Source, version string) http.Handler {
 	serve("/name/{name...}", func(w http.ResponseWriter, r *http.Request, s Source) {
 		status := http.StatusOK
 		one := One{Now: time.Now(), Version: version, Cluster: s.Health().Cluster}
+		one.From, _ = parseQuery(r.URL.Query(), rowStates()) // the list has already named the invalid filters
 		var err error
 		if one.Explanation, err = explain(r, s); err != nil {
 			status = statusOf(err)
@@ -105,14 +112,18 @@ func Handler(source func() Source, version string) http.Handler {
 
 // sendJSON sends v as JSON.
 func sendJSON(w http.ResponseWriter, status int, v any) {
-	h := w.Header()
-	h.Set("Content-Type", "application/json")
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", "no-store")
+	setJSONHeaders(w)
 	w.WriteHeader(status)
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	_ = e.Encode(v) // fails only if the client has disconnected
+}
+
+func setJSONHeaders(w http.ResponseWriter) {
+	h := w.Header()
+	h.Set("Content-Type", "application/json")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Cache-Control", "no-store")
 }
 
 // statusOf returns 404 for NotFound, and 503 for all other errors, which may be temporary.
@@ -144,17 +155,22 @@ func requested(ctx context.Context, s Source, object claim.Ref) (names Hosts, er
 		names.Hosts = append(names.Hosts, host)
 	}
 	if len(names.Hosts) == 0 {
-		return names, errOutsideZones(s, fmt.Sprintf("%s requests names that are in no zone of the views, %s", object, shortList(all)))
+		return names, errOutsideZones(s, fmt.Sprintf("%s requests names that are in no zone of the views, %s", object, shortList(all)), all...)
 	}
 	return names, nil
 }
 
 // errOutsideZones returns an error for names that are in no zone, with a list of the zones.
-func errOutsideZones(s Source, what string) error {
-	if zones := s.Zones(); len(zones) > 0 {
-		return NotFound(what + "; their zones are " + shortList(zones))
+func errOutsideZones(s Source, what string, hosts ...string) error {
+	zones := s.Zones()
+	if len(zones) == 0 {
+		return errors.New("the zones of the views are unknown until external-dns's first synchronization, or no view has found one")
 	}
-	return errors.New("the zones of the views are unknown until external-dns's first synchronization, or no view has found one")
+	spelling, suggestion := status.NewZoneSpelling(zones), ""
+	for _, host := range hosts {
+		suggestion = cmp.Or(suggestion, spelling.Suggest(host))
+	}
+	return NotFound(what + "; their zones are " + shortList(zones) + suggestion)
 }
 
 // explain returns the state of the name in the request's path. It reads the objects that request the name, and queries the DNS servers.
@@ -194,9 +210,11 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 			e.WithoutZone = append(e.WithoutZone, b.View)
 		}
 	}
+	rows := s.RowsOf(host)
 	if len(e.Views) == 0 {
-		return e, whyInNoView(s, host, health)
+		return e, whyInNoView(s, host, health, rows)
 	}
+	e.Problems = slices.DeleteFunc(rows, func(row status.Row) bool { return !row.IsProblem })
 
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
@@ -206,15 +224,24 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 }
 
 // whyInNoView returns the error for a host name that no view can explain.
-func whyInNoView(s Source, host string, health view.Health) error {
+func whyInNoView(s Source, host string, health view.Health, rows []status.Row) error {
+	var objects []string
+	for _, row := range rows {
+		if row.Host == host {
+			objects = append(objects, row.Object.String())
+		}
+	}
+	what := host + " is in no zone of the views"
+	if objects != nil {
+		what = host + " is requested by " + shortList(objects) + ", but is in no zone of the views"
+	}
 	switch {
 	case health.Standby != "":
 		return errors.New(health.Standby)
 	case slices.ContainsFunc(s.Zones(), func(zone string) bool { return backend.InZone(host, zone) }):
-		return NotFound(host + " is in no zone of the views, because their domainFilter excludes it")
-	default:
-		return errOutsideZones(s, host+" is in no zone of the views")
+		return NotFound(what + ", because their domainFilter excludes it")
 	}
+	return errOutsideZones(s, what, host)
 }
 
 // hostOf returns the canonical form of a host name that a user has entered.
@@ -237,51 +264,4 @@ func shortList(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
 	}
 	return strings.Join(names, ", ")
-}
-
-// query parses the filters in a URL. Unknown parameters are errors, because without a filter the result would contain all names.
-func query(given url.Values) (q status.Query, err error) {
-	for key := range given {
-		value := strings.TrimSpace(given.Get(key))
-		switch key {
-		case "q":
-			if q.Text, err = idn.ASCII(value); err != nil {
-				return q, err
-			}
-			q.Text = strings.ToLower(q.Text)
-		case "view":
-			q.View = value
-		case "zone":
-			if value == "" {
-				continue
-			}
-			if q.Zone, err = hostOf(value); err != nil {
-				return q, fmt.Errorf("zone: %w", err)
-			}
-		case "namespace":
-			q.Namespace = value
-		case "owner":
-			q.Owner = value
-		case "after":
-			q.After = value
-		case "state":
-			q.State = status.State(value)
-			if value != "" && !slices.Contains(status.States(), q.State) {
-				return q, fmt.Errorf("state: %q: must be one of %q", value, status.States())
-			}
-		case "situation":
-			q.Situation = status.Situation(value)
-			if value != "" && !slices.Contains(status.Situations(), q.Situation) {
-				return q, fmt.Errorf("situation: %q: must be one of %q", value, status.Situations())
-			}
-		case "limit":
-			q.Limit, err = strconv.Atoi(value)
-			if err != nil || q.Limit < 1 || q.Limit > maxNames {
-				return q, fmt.Errorf("limit: %q: must be a number from 1 to %d", value, maxNames)
-			}
-		default:
-			return q, fmt.Errorf("%q: must be q, view, zone, state, situation, namespace, owner, after or limit", key)
-		}
-	}
-	return q, nil
 }

@@ -4,6 +4,7 @@ package page
 import (
 	"context"
 	"io"
+	"iter"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -11,9 +12,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Source provides the names. *view.Provider implements it.
+// Source provides the names. *status.Judge implements it.
 type Source interface {
 	Names(status.Query) status.Listing
+	Rows() iter.Seq[status.Row]
+	RowsOf(host string) []status.Row
+	Owners(status.Query) []view.Owner
 	Explain(host string) []status.Name
 	Ask(ctx context.Context, names []status.Name)
 	Health() view.Health
@@ -57,6 +61,9 @@ type Explanation struct {
 	Views   []status.Name `json:"views"`             // the name in each view that has a zone for it
 
 	WithoutZone []string `json:"viewsWithoutZone,omitempty"` // the other views, which have no zone for the name
+
+	// Problems are the rows with a problem of the objects that request the name, or are meant to.
+	Problems []status.Row `json:"problems,omitempty"`
 }
 
 // Hosts is the JSON of /objects/{kind}/{namespace}/{name}: the host names that an object requests.

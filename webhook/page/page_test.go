@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +48,11 @@ func TestEveryAnswerHasItsStatus(t *testing.T) {
 
 		"GET /names?zone=EXAMPLE.org.": 200,
 		"GET /names?q=M%C3%BCnchen":    200,
-		"GET /?state=well":             400,
+		"GET /?state=well":             200,
+		"GET /rows?state=problem":      200,
+		"GET /rows?state=well":         400,
+		"GET /rows?limit=1":            400,
+		"GET /names?state=problem":     400,
 		"GET /names?state=well":        400,
 		"GET /names?limit=0":           400,
 		"GET /names?limit=1e9":         400,
@@ -67,7 +72,7 @@ func TestEveryAnswerHasItsStatus(t *testing.T) {
 		}
 	}
 
-	for _, path := range []string{"/", "/names", "/names/www.example.org", "/zones"} {
+	for _, path := range []string{"/", "/rows", "/names", "/names/www.example.org", "/zones"} {
 		got := send(nil, "GET", path)
 		if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "no configuration") {
 			t.Errorf("%s without a configuration: %d %s", path, got.Code, got.Body)
@@ -84,6 +89,15 @@ func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 	want := page.Names{Health: s.Health(), Listing: s.Names(status.Query{})}
 	if diff := cmp.Diff(want, names, cmp.AllowUnexported(status.Change{})); diff != "" {
 		t.Errorf("/names (-want +got):\n%s", diff)
+	}
+	for path, want := range map[string][]status.Row{"/rows": slices.Collect(s.Rows()), "/rows?namespace=none": {}} {
+		var rows page.Rows
+		if err := json.Unmarshal(send(s, "GET", path).Body.Bytes(), &rows); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(page.Rows{Views: []string{"public", "internal"}, Rows: want}, rows); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", path, diff)
+		}
 	}
 	var e page.Explanation
 	if err := json.Unmarshal(send(s, "GET", "/names/"+pagetest.Host).Body.Bytes(), &e); err != nil {
@@ -159,18 +173,19 @@ func TestLinksAreRelativeAndValid(t *testing.T) {
 func TestLinksToOtherPagesKeepTheFilters(t *testing.T) {
 	all := pagetest.Site(moment()).All()
 	all.Query = status.Query{Text: "a&b", State: status.Refused, After: "a.example.org", Limit: 10}
-	all.Hosts.Before = 10
-	all.Hosts.Found = 30
-	all.Next = "m.example.org"
+	all.Before, all.Found = 20, 40
+	all.Previous, all.Next = "0.example.org", "m.example.org"
 	var b strings.Builder
 	if err := all.Render(&b); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		`<a href="?after=m.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused" rel="next">`,
-		`<a href="?limit=10&amp;q=a%26b&amp;state=refused">First page</a>`,
-		`<a href="names?after=a.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused">JSON</a>`,
-		`href="?limit=10&amp;q=a%26b&amp;state=failed"`, "11 to 17 of 30",
+		`<a href="?after=m.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused#names" rel="next">`,
+		`<a href="?after=0.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused#names" rel="prev">`,
+		`<a href="?limit=10&amp;q=a%26b&amp;state=refused#names">First page</a>`,
+		`<a href="name/www.example.org?after=a.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused">`,
+		`<a href="rows?q=a%26b&amp;state=refused">JSON</a>`,
+		`href="?limit=10&amp;q=a%26b&amp;state=failed#names"`, "21 to 28 of 40",
 	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %s in\n%s", want, b.String())

@@ -18,15 +18,36 @@ func (a All) isFailing(b view.BackendHealth) bool {
 	return b.Broken != "" || a.has(func(p problem.Problem) bool { return p.View == b.View && p.Kind.StopsChanges() })
 }
 
-// hasOwnReason reports whether the reason of a name is more than an outage, which a note names once for all rows.
-func (a All) hasOwnReason(n *status.Name) bool {
-	return !a.has(func(p problem.Problem) bool {
-		if p.Kind == problem.ObjectsUnreadable && n.State == status.Held {
+// hasOwnReason reports whether the reason of a row is more than an outage, which a note names once for all rows.
+func (a All) hasOwnReason(r status.Row) bool {
+	return len(r.Views) == 0 || slices.ContainsFunc(r.Views, func(v status.RowView) bool { return v.State == r.State && !a.isInOutage(v) })
+}
+
+func (a All) isInOutage(v status.RowView) bool {
+	return a.has(func(p problem.Problem) bool {
+		if p.Kind == problem.ObjectsUnreadable && v.State == status.Held {
 			return true
 		}
-		stopsZone := p.Kind.StopsChanges() && (p.View == "" || p.View == n.View && p.Zone == n.Zone)
-		return stopsZone && (n.State == status.Waiting || n.State == status.Failed && !n.DeletionBlocked)
+		stopsZone := p.Kind.StopsChanges() && (p.View == "" || p.View == v.View && p.Zone == v.Zone)
+		return stopsZone && (v.State == status.Waiting || v.State == status.Failed && v.Situation != status.Suspicious)
 	})
+}
+
+// warnings describes the problems of a name's objects that the state of no view shows.
+func (e Explanation) warnings() (all []string) {
+	for _, r := range e.Problems {
+		isShown := r.State != status.Published && slices.ContainsFunc(e.Views, func(n status.Name) bool { return n.State == r.State })
+		if text := r.Object.String() + ": " + r.Why; !isShown && !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+	return all
+}
+
+// hints returns the hints of a view that are no warnings.
+func (e Explanation) hints(n status.Name) []string {
+	warnings := strings.Join(e.warnings(), "\n")
+	return slices.DeleteFunc(slices.Clone(n.Hints), func(hint string) bool { return strings.Contains(warnings, hint) })
 }
 
 // noteMark returns the color of one of Health.Notes.

@@ -21,6 +21,9 @@ func (e Explanation) Text(w io.Writer) error {
 	if a.toDo != "" {
 		b.WriteString("  " + oneLine(a.toDo) + "\n")
 	}
+	for _, warning := range e.warnings() {
+		b.WriteString("  warning: " + oneLine(warning) + "\n")
+	}
 	if e.Standby != "" {
 		b.WriteString("  " + Plain(e.Standby) + ". Query the leader instead\n")
 	}
@@ -38,6 +41,7 @@ func (e Explanation) Text(w io.Writer) error {
 		if n.Why == a.why {
 			n.Why = ""
 		}
+		n.Hints = e.hints(n)
 		for _, f := range facts(n) {
 			head := f.name
 			for _, line := range f.lines {

@@ -18,7 +18,7 @@ import (
 
 // Query selects names. Empty fields match all names.
 type Query struct {
-	Text      string // a part of the host name
+	Text      string // a part of the host name, in ASCII or Unicode
 	View      string
 	Zone      string // the canonical name of a zone
 	State     State
@@ -56,8 +56,6 @@ type Listing struct {
 
 	// Hosts counts a name in two views once.
 	Hosts HostCounts `json:"hosts,omitzero"`
-	// InOtherViews has the hosts of Names in the views where they do not match the query. It is empty if Query.View is set.
-	InOtherViews []Name `json:"-"`
 }
 
 // survey is the states of all names.
@@ -108,31 +106,10 @@ func (j *Judge) Names(q Query) Listing {
 	for i, n := range chosen.names {
 		out.Names[i] = k.name(n.View, n.Zone, n.host)
 	}
-	if q.View == "" {
-		for _, n := range all.inOtherViews(chosen.names) {
-			out.InOtherViews = append(out.InOtherViews, k.name(n.View, n.Zone, n.host))
-		}
-	}
 	if chosen.more {
 		out.Next = chosen.last
 	}
 	return out
-}
-
-// inOtherViews returns the other names that have the same hosts as the chosen ones.
-func (s survey) inOtherViews(chosen []*listed) (others []*listed) {
-	isChosenHost := make([]bool, s.hostCount)
-	for _, n := range chosen {
-		isChosenHost[n.hostIndex] = true
-	}
-	for _, chunk := range s.chunks {
-		for i := range chunk {
-			if n := &chunk[i]; isChosenHost[n.hostIndex] && !slices.Contains(chosen, n) {
-				others = append(others, n)
-			}
-		}
-	}
-	return others
 }
 
 // countsByState converts numbers in the order of States to a map without zeros.
@@ -215,7 +192,7 @@ func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool)
 	switch {
 	case !q.selectsZone(*n.ViewZone):
 		return false
-	case q.Text != "" && !strings.Contains(n.host, q.Text):
+	case !q.isPartOf(n.host):
 		return false
 	case q.Owner != "" && !k.hasOwner(n, q.Owner):
 		return false
@@ -258,7 +235,9 @@ func (k *knowledge) hostsOf(namespace string) map[string]bool {
 	return hosts
 }
 
-// owners returns the owners of the zones that a query selects.
+// Owners returns the owners of the zones that Query.View and Query.Zone select.
+func (j *Judge) Owners(q Query) []view.Owner { return j.knowledge().owners(&q) }
+
 func (k *knowledge) owners(q *Query) []view.Owner {
 	all := []view.Owner{}
 	if k.Snapshot == nil {

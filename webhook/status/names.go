@@ -62,6 +62,8 @@ func (s State) Text() string {
 		return "unmanaged"
 	case Outside:
 		return "in no zone"
+	case WithProblem:
+		return "with a problem"
 	}
 	return string(s)
 }
@@ -204,7 +206,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	existing := k.existingRecords(v, host)
 	claims := k.claims(host)
 	_, isInUse := k.Zoning.ZoneOf(v, host)
-	n := Name{View: v.Name, Host: host, Zone: zone, RecordsUnknown: !isInUse}
+	n := Name{View: v.Name, Host: host, Zone: zone, RecordsUnknown: !isInUse || k.Snapshot == nil}
 	for _, c := range k.HistoryOf(v.Name, host) {
 		n.History = append(n.History, Change(c))
 	}

@@ -50,7 +50,7 @@ type reporter struct {
 
 func (r *reporter) all(yield func([]report.Report) bool) {
 	for c := range r.objects {
-		if !yield(r.reportsOf(c)) {
+		if !yield(r.reportsOf(c, r.requestedBy(c))) {
 			return
 		}
 	}
@@ -78,9 +78,10 @@ func (r *reporter) requestedBy(c *claim.Claim) []string {
 	return slices.Concat(c.Hosts, c.Unserved, r.Noticed.Unlisted[c.Ref])
 }
 
-func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
+// reportsOf returns the reports about some hosts of an object, and about the object itself.
+func (r *reporter) reportsOf(c *claim.Claim, hosts []string) []report.Report {
 	r.reports = r.reports[:0]
-	for _, host := range r.requestedBy(c) {
+	for _, host := range hosts {
 		r.addHost(c, host)
 	}
 	lacksHosts := c.Kind == "ingress" && len(c.Hosts) == 0 && !c.IsTerminating

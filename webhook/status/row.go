@@ -52,6 +52,14 @@ func (r Row) Compare(other Row) int {
 		strings.Compare(r.Object.Namespace, other.Object.Namespace), strings.Compare(r.Host, other.Host), r.Object.Compare(other.Object))
 }
 
+// StateText returns the state in texts for people.
+func (r Row) StateText() string {
+	if r.IsProblem && r.State == Published {
+		return "published with a warning"
+	}
+	return r.State.Text()
+}
+
 // In returns the row in a view, or nil if the view does not have its name.
 func (r Row) In(view string) *RowView {
 	if i := slices.IndexFunc(r.Views, func(v RowView) bool { return v.View == view }); i >= 0 {

@@ -20,7 +20,7 @@ func (j *Judge) Rows() iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		m := j.rowMaker()
 		for c := range m.objects {
-			for _, row := range m.rowsOf(c) {
+			for _, row := range m.rowsOf(c, m.requestedBy(c)) {
 				if !yield(row) {
 					return
 				}
@@ -37,12 +37,14 @@ func (j *Judge) Rows() iter.Seq[Row] {
 // RowsOf returns the rows of the objects that request a host, or else those of objects that have it in a place where it has no effect.
 func (j *Judge) RowsOf(host string) (rows []Row) {
 	m := j.rowMaker()
-	objects, wanted := finding.Requesters(m.Facts, host), host
-	if len(objects) == 0 {
-		objects, wanted = m.examiner.Mentioning(host), finding.NoHost
+	for _, c := range finding.Requesters(m.Facts, host) {
+		rows = append(rows, m.rowsOf(c, []string{host})...)
 	}
-	for _, c := range objects {
-		rows = append(rows, slices.DeleteFunc(m.rowsOf(c), func(row Row) bool { return row.Host != wanted })...)
+	if rows != nil {
+		return rows
+	}
+	for _, c := range m.examiner.Mentioning(host) {
+		rows = append(rows, m.rowsOf(c, m.requestedBy(c))...)
 	}
 	return rows
 }
@@ -66,10 +68,9 @@ func (j *Judge) rowMaker() *rowMaker {
 	return m
 }
 
-func (m *rowMaker) rowsOf(c *claim.Claim) (rows []Row) {
-	hosts := m.requestedBy(c)
+func (m *rowMaker) rowsOf(c *claim.Claim, hosts []string) (rows []Row) {
 	var ofObject, ofHosts []report.Report
-	for _, r := range m.reportsOf(c) {
+	for _, r := range m.reportsOf(c, hosts) {
 		switch {
 		case r.Reason == report.Defended: // it is about the object of another namespace, which has a row of its own
 		case r.Hosts[0] == finding.NoHost:
@@ -270,14 +271,11 @@ func (m *rowMaker) unrequestedHosts() (hosts []string) {
 			isUnlisted[host] = true
 		}
 	}
-	add := func(v *zones.View, host string) {
-		if zone, _ := m.Zoning.ZoneOf(v, host); zone != "" && !isUnlisted[host] && len(finding.Requesters(m.Facts, host)) == 0 {
-			hosts = append(hosts, host)
-		}
-	}
 	for _, chunk := range m.allNames() {
 		for _, n := range chunk {
-			add(n.View, n.host)
+			if zone, _ := m.Zoning.ZoneOf(n.View, n.host); zone != "" && !isUnlisted[n.host] && len(finding.Requesters(m.Facts, n.host)) == 0 {
+				hosts = append(hosts, n.host)
+			}
 		}
 	}
 	slices.Sort(hosts)

@@ -52,14 +52,18 @@ func (s *ZoneSpelling) meantBy(domain string) string {
 	return meant
 }
 
-// whyOutside returns the reason for a host that is in no zone.
-func (s *ZoneSpelling) whyOutside(host string) string {
-	why := "it is in none of the zones: " + report.ListHosts(s.zones)
+// Suggest returns the end of a message about a host that misses a zone, with the correct name. For other hosts, it returns "".
+func (s *ZoneSpelling) Suggest(host string) string {
 	zone := s.Missed(host)
 	if zone == "" {
-		return why
+		return ""
 	}
 	labels := strings.Split(host, ".")
 	inZone := labels[:len(labels)-strings.Count(zone, ".")-1]
-	return why + "; did you mean " + strings.Join(append(inZone, zone), ".") + "?"
+	return "; did you mean " + strings.Join(append(inZone, zone), ".") + "?"
+}
+
+// whyOutside returns the reason for a host that is in no zone.
+func (s *ZoneSpelling) whyOutside(host string) string {
+	return "it is in none of the zones: " + report.ListHosts(s.zones) + s.Suggest(host)
 }

@@ -54,7 +54,7 @@ func countHosts(names []status.Name, state status.State) int {
 	return len(hosts)
 }
 
-// checkHosts checks that a page counts each host once, and has its hosts in all views. found are the names on all pages of the query.
+// checkHosts checks that a page counts each host once. found are the names on all pages of the query.
 func checkHosts(rt *rapid.T, page status.Listing, q status.Query, all, found []status.Name) {
 	if want := countHosts(found, ""); page.Hosts.Found != want {
 		rt.Fatalf("%+v finds %d hosts, want %d", q, page.Hosts.Found, want)
@@ -64,13 +64,6 @@ func checkHosts(rt *rapid.T, page status.Listing, q status.Query, all, found []s
 		if page.Hosts.All[state] != countHosts(all, state) || isSelected && page.Hosts.States[state] != countHosts(found, state) {
 			rt.Fatalf("%+v: wrong number for %s in %+v", q, state, page.Hosts)
 		}
-	}
-	want := slices.DeleteFunc(slices.Clone(all), func(n status.Name) bool {
-		isOnPage := slices.ContainsFunc(page.Names, func(shown status.Name) bool { return shown.Host == n.Host })
-		return !isOnPage || q.View != "" && q.View != n.View
-	})
-	if got := len(page.Names) + len(page.InOtherViews); got != len(want) {
-		rt.Fatalf("%+v: the hosts of the page have %d names, want %d", q, got, len(want))
 	}
 }
 
@@ -110,6 +103,16 @@ func checkListedOnceInOrder(rt *rapid.T, all []status.Name, want map[hostInView]
 	}
 	if len(all) != len(want) {
 		rt.Fatalf("%d names, want %d", len(all), len(want))
+	}
+}
+
+// checkRowsHaveAllNames checks that the rows show each name in its view.
+func checkRowsHaveAllNames(rt *rapid.T, r *rig, all []status.Name) {
+	rows := slices.Collect(r.Rows())
+	for _, n := range all {
+		if !slices.ContainsFunc(rows, func(row status.Row) bool { return row.Host == n.Host && row.In(n.View) != nil }) {
+			rt.Fatalf("no row has %s in view %s", n.Host, n.View)
+		}
 	}
 }
 
@@ -168,6 +171,7 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 
 		all := r.pages(rt, status.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
 		checkListedOnceInOrder(rt, all, want)
+		checkRowsHaveAllNames(rt, r, all)
 
 		q := status.Query{
 			Text:      draw("text", "", "s", ".sub"),
@@ -258,6 +262,11 @@ func BenchmarkNames(b *testing.B) {
 		})
 	}
 
+	b.Run("a page of rows", func(b *testing.B) {
+		for b.Loop() {
+			status.PageOf(r.Rows(), status.Query{})
+		}
+	})
 	b.Run("all pages", func(b *testing.B) {
 		for b.Loop() {
 			r.Hosts()

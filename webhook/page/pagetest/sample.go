@@ -4,6 +4,7 @@ package pagetest
 import (
 	"context"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -20,48 +21,51 @@ type Source struct {
 	Known  []status.Name // sorted by host
 	Is     view.Health   // the result of Health
 	Served []string      // the result of Zones
+	InVain []status.Row  // the rows without a view
 }
 
 var _ page.Source = (*Source)(nil)
 
-// Names implements page.Source. All names are on one page.
+// Names implements page.Source. All names of a view are on one page.
 func (s *Source) Names(q status.Query) status.Listing {
-	l := status.Listing{At: s.Now, Names: []status.Name{}}
-	var matching, others []status.Name
-	found := map[string]bool{}
-	for _, n := range s.Known {
-		isOfOtherView := q.View != "" && n.View != q.View
-		if isOfOtherView || !strings.Contains(n.Host, q.Text) {
-			continue
-		}
-		matching = append(matching, n)
-		if q.State == "" || n.State == q.State {
-			l.Names = append(l.Names, n)
-			found[n.Host] = true
-		} else {
-			others = append(others, n)
-		}
-	}
-	l.InOtherViews = slices.DeleteFunc(others, func(n status.Name) bool { return !found[n.Host] })
-	l.Found, l.Hosts.Found = len(l.Names), len(found)
-	l.States, l.Hosts.States = countByState(matching)
-	l.All, l.Hosts.All = countByState(s.Known)
-	return l
+	names := slices.DeleteFunc(slices.Clone(s.Known), func(n status.Name) bool { return q.View != "" && n.View != q.View })
+	return status.Listing{At: s.Now, Names: names, Found: len(names)}
 }
 
-// countByState counts names that are sorted by host.
-func countByState(all []status.Name) (names, hosts map[status.State]int) {
-	names, hosts = map[status.State]int{}, map[status.State]int{}
-	lastHost := map[status.State]string{}
-	for _, n := range all {
-		names[n.State]++
-		if lastHost[n.State] != n.Host {
-			lastHost[n.State] = n.Host
-			hosts[n.State]++
+// Rows implements page.Source. Each host has one row.
+func (s *Source) Rows() iter.Seq[status.Row] {
+	rows := slices.Clone(s.InVain)
+	for i := range s.Known {
+		if i == 0 || s.Known[i].Host != s.Known[i-1].Host {
+			rows = append(rows, rowOf(s.Explain(s.Known[i].Host)))
 		}
 	}
-	return names, hosts
+	return slices.Values(rows)
 }
+
+func rowOf(names []status.Name) (row status.Row) {
+	for i := range names {
+		row.Views = append(row.Views, status.RowView{
+			View: names[i].View, Zone: names[i].Zone, State: names[i].State, Records: names[i].Records, RecordsUnknown: names[i].RecordsUnknown,
+		})
+	}
+	row.State = status.MostUrgent(row.Views)
+	n := names[slices.IndexFunc(names, func(n status.Name) bool { return n.State == row.State })]
+	row.Host, row.Why, row.Since = n.Host, n.Why, n.Since
+	row.IsProblem = n.Why != "" && n.State != status.Waiting
+	if len(n.Claims) > 0 {
+		row.Object = n.Claims[0]
+	}
+	return row
+}
+
+// RowsOf implements page.Source.
+func (s *Source) RowsOf(host string) []status.Row {
+	return slices.DeleteFunc(slices.Collect(s.Rows()), func(row status.Row) bool { return row.Host != host })
+}
+
+// Owners implements page.Source.
+func (s *Source) Owners(status.Query) []view.Owner { return nil }
 
 // Explain implements page.Source.
 func (s *Source) Explain(host string) []status.Name {
@@ -85,7 +89,9 @@ func (s *Source) WriteZones(w io.Writer) error {
 
 // All returns the page of all names.
 func (s *Source) All() page.All {
-	return page.All{Now: s.Now, Version: "v1.5.0", Names: page.Names{Health: s.Is, Listing: s.Names(status.Query{})}, Zones: s.Served}
+	all := page.NewAll(s, nil, s.Now)
+	all.Version = "v1.5.0"
+	return all
 }
 
 // One returns the page of a name.
@@ -129,6 +135,10 @@ func Site(now time.Time) *Source {
 				`If the deletion is intended, run ` + "`spokedns confirm`"},
 			Notes: []string{"view public: external-dns does not update 1 name, because it has no ownership record"},
 		},
+		InVain: []status.Row{{
+			Host: "blog.exmaple.org", Object: ingress("blog", "web")[0], State: status.Outside, IsProblem: true,
+			Why: "it is in none of the zones: example.net, example.org; did you mean blog.example.org?",
+		}},
 		Known: []status.Name{
 			{
 				View: "public", Host: "admin.example.org", Zone: "example.org", State: status.Dropped,
@@ -138,7 +148,10 @@ func Site(now time.Time) *Source {
 				View: "internal", Host: "admin.example.org", Zone: "example.org", State: status.Published,
 				Records: a("10.20.0.7"), Claims: ingress("ops", "admin"),
 			},
-			{View: "public", Host: "api.example.org", Zone: "example.org", State: status.Refused, Why: "A: \"10.0.0.300\" is no address"},
+			{
+				View: "public", Host: "api.example.org", Zone: "example.org", State: status.Refused, Why: "A: \"10.0.0.300\" is no address",
+				Claims: ingress("shop", "api"),
+			},
 			internal("api.example.org", "10.20.0.8"),
 			{
 				View: "public", Host: "mail.example.org", Zone: "example.org", State: status.LeftAlone,
@@ -147,7 +160,7 @@ func Site(now time.Time) *Source {
 			},
 			{
 				View: "public", Host: "new.example.org", Zone: "example.org", State: status.Waiting,
-				Why: "external-dns creates the record in its next synchronization",
+				Why: "external-dns creates the record in its next synchronization", Claims: ingress("shop", "new"),
 			},
 			{View: "internal", Host: "new.example.org", Zone: "example.org", State: status.Waiting},
 			{
@@ -157,7 +170,7 @@ func Site(now time.Time) *Source {
 			internal("old.example.org", "10.20.0.9"),
 			{
 				View: "public", Host: "shop.example.org", Zone: "example.org", State: status.Held,
-				Why: "held: the class of gateway infra/public is not known", Records: a(firewall),
+				Why: "held: the class of gateway infra/public is not known", Records: a(firewall), Claims: ingress("shop", "cart"),
 			},
 			internal("shop.example.org", "10.20.0.5"),
 			{
