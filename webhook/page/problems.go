@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -20,6 +21,9 @@ func (a All) isFailing(b view.BackendHealth) bool {
 
 // hasOwnReason reports whether the reason of a row is more than an outage, which a note names once for all rows.
 func (a All) hasOwnReason(r status.Row) bool {
+	if r.State == status.Published {
+		return r.IsProblem && r.Reason != report.Pending
+	}
 	return len(r.Views) == 0 || slices.ContainsFunc(r.Views, func(v status.RowView) bool { return v.State == r.State && !a.isInOutage(v) })
 }
 

@@ -126,20 +126,27 @@ func (r *reporter) addHost(c *claim.Claim, host string) {
 	case isInZone:
 		r.addInViews(c, host)
 	case isFiltered: // it is meant for another installation
-	case r.Noticed.Outside[host]:
-		r.addOutside(c, host, report.Brief)
-	case c.Awaits(host) || c.LacksAddress(host): // external-dns does not report it yet
-		r.addOutside(c, host, report.Long)
+	default:
+		r.addOutside(c, host)
 	}
 }
 
-// addOutside adds a host that is in no zone. Another installation may have its zone, so only a typing error is a mistake.
-func (r *reporter) addOutside(c *claim.Claim, host string, patience report.Patience) {
-	subject := report.Subject{Reason: report.OutsideZones, Level: report.Remark, Patience: patience}
-	if r.spelling.Missed(host) != "" {
+// addOutside adds a host that is in no zone. Another installation may have its zone, so that alone is no mistake.
+func (r *reporter) addOutside(c *claim.Claim, host string) {
+	subject, why := report.Subject{Reason: report.OutsideZones, Level: report.Remark}, ""
+	if cause := r.examiner.Why(c, host, finding.Unreported); cause.Kind == finding.Mistake {
+		why = cause.Reason
+	}
+	if why != "" || r.spelling.Missed(host) != "" {
 		subject.Level = report.Warning
 	}
-	r.add(c, host, subject, "")
+	switch {
+	case r.Noticed.Outside[host]:
+		r.add(c, host, subject, why)
+	case c.Awaits(host) || c.LacksAddress(host) || why != "": // external-dns does not report it yet
+		subject.Patience = report.Long
+		r.add(c, host, subject, why)
+	}
 }
 
 func (r *reporter) addInViews(c *claim.Claim, host string) {

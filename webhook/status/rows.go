@@ -108,9 +108,6 @@ func (m *rowMaker) rowOf(c *claim.Claim, host string, reports []report.Report) R
 	if host != finding.NoHost {
 		row.State = MostUrgent(row.Views)
 	}
-	if row.Since = m.sinceOf(row.State, names); !row.Since.IsZero() && c.Created.After(row.Since) {
-		row.Since = c.Created.UTC()
-	}
 
 	// The reports of a published name also say which views exclude it, but that is usual.
 	reports = slices.DeleteFunc(reports, func(r report.Report) bool { return r.Level == report.Intended && row.State == Published })
@@ -119,6 +116,10 @@ func (m *rowMaker) rowOf(c *claim.Claim, host string, reports []report.Report) R
 		r := &reports[i]
 		row.Reason = cmp.Or(row.Reason, r.Reason)
 		row.IsProblem = row.IsProblem || r.Level == report.Warning && !m.isRecent(r)
+	}
+	hasWarning := row.State == Published && row.IsProblem // the records do not show when that has begun
+	if since := m.sinceOf(row.State, names); !since.IsZero() && !hasWarning {
+		row.Since = slices.MaxFunc([]time.Time{since, c.Created.UTC()}, time.Time.Compare)
 	}
 	row.Why = m.whyOf(reports, len(names))
 	switch {
