@@ -8,11 +8,11 @@ import (
 	"github.com/spokedns/spokedns/internal/process"
 )
 
-// arguments returns the arguments of the program. As `kubectl dns explain`, `confirm` or `doctor`, it ignores a webhook on this computer.
+// arguments returns the arguments of the program. As `kubectl dns`, it ignores a webhook on this computer.
 func arguments(command []string) []string {
 	args := command[1:]
 	name, flags := cutCommand(args)
-	if filepath.Base(command[0]) == "kubectl-dns" && slices.Contains([]string{"explain", "confirm", "doctor"}, name) {
+	if filepath.Base(command[0]) == "kubectl-dns" && slices.Contains([]string{"list", "explain", "confirm", "doctor"}, name) {
 		return slices.Concat([]string{name, "--plugin"}, flags)
 	}
 	return args

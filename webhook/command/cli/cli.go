@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/demo"
 	"github.com/spokedns/spokedns/webhook/command/doctor"
 	"github.com/spokedns/spokedns/webhook/command/explain"
+	"github.com/spokedns/spokedns/webhook/command/list"
 	"github.com/spokedns/spokedns/webhook/command/plan"
 	"github.com/spokedns/spokedns/webhook/command/takeover"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -33,6 +34,7 @@ Commands, each with its own --help:
     spokedns demo        show the answers for samples or your own manifests
     spokedns plan        show what would change in DNS, without changing it
     spokedns doctor      check whether an installation works
+    spokedns list        list the names of a running webhook, and their problems
     spokedns explain     explain the state of a name in a running webhook
     spokedns confirm     release deletions and changes that look like a mistake
     spokedns convert     print values that replace your external-dns releases
@@ -93,12 +95,14 @@ func run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return takeover.Run(ctx, version, args, stdin, stdout, stderr)
 	case "doctor":
 		return doctor.Run(ctx, version, args, stdout, stderr)
+	case "list":
+		return list.Run(ctx, version, args, stdout, stderr)
 	case "explain":
 		return explain.Run(ctx, version, args, stdout, stderr)
 	case "confirm":
 		return confirm.Run(ctx, version, args, stdin, stdout, stderr)
 	default:
-		commands := []string{"confirm", "convert", "demo", "doctor", "explain", "plan", "takeover", "help", "version"}
+		commands := []string{"confirm", "convert", "demo", "doctor", "explain", "list", "plan", "takeover", "help", "version"}
 		return fmt.Errorf("%q is not a command%s", command, spelling.Suggest(command, commands))
 	}
 }

@@ -56,6 +56,7 @@ func TestArgumentsOfThePlugin(t *testing.T) {
 	for _, tt := range []struct{ command, want []string }{
 		{[]string{"/home/me/.local/bin/kubectl-dns", "explain", "www.example.org"}, []string{"explain", "--plugin", "www.example.org"}},
 		{[]string{"kubectl-dns", "--context", "x", "confirm", "-y"}, []string{"confirm", "--plugin", "--context", "x", "-y"}},
+		{[]string{"kubectl-dns", "-n", "shop", "list"}, []string{"list", "--plugin", "-n", "shop"}},
 		{[]string{"kubectl-dns", "plan"}, []string{"plan"}},
 		{[]string{"spokedns", "explain", "www.example.org"}, []string{"explain", "www.example.org"}},
 		{[]string{"kubectl-dns"}, []string{}},

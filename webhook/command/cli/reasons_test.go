@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -37,6 +38,12 @@ func internalViewWith(settings string) string {
 func outputOf(t *testing.T, args ...string) string {
 	t.Helper()
 	return fmt.Sprintln(runCommand(t, args...))
+}
+
+// linesAbout returns the lines about an object in the output of list.
+func linesAbout(list, object string) string {
+	isOther := func(line string) bool { return !strings.Contains(line, object+" ") }
+	return strings.Join(slices.DeleteFunc(strings.Split(list, "\n"), isOther), "\n")
 }
 
 func TestAllCommandsGiveTheSameReason(t *testing.T) {
@@ -82,6 +89,7 @@ func TestAllCommandsGiveTheSameReason(t *testing.T) {
 	pages := startWithoutEndpoints(t, config, cluster)
 	plan := outputOf(t, "plan", config, cluster, "--all", "--", "--managed-record-types=A", "--managed-record-types=SRV")
 	doctor := outputOf(t, "doctor", config, cluster, "--url="+pages, unusedResolver)
+	list := outputOf(t, "list", "-o", "wide", "--url="+pages)
 
 	for _, c := range causes {
 		host := c.name + ".example.org"
@@ -94,6 +102,7 @@ func TestAllCommandsGiveTheSameReason(t *testing.T) {
 			"explain HOST":   ofHost,
 			"explain OBJECT": outputOf(t, "explain", c.kind+"/a/"+c.name, "--url="+pages),
 			"the web page":   html.UnescapeString(webPage),
+			"list":           linesAbout(list, strings.ToLower(c.kind)+"/"+c.name),
 			"plan":           plan,
 			"doctor":         doctor,
 		} {

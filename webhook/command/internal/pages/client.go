@@ -2,6 +2,7 @@
 package pages
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -34,53 +35,67 @@ func (e *UnreachableError) Unwrap() error { return e.error }
 
 // Get requests a page as JSON, and decodes it into v. It also returns the text. The elements of the path must be escaped.
 func (c *Client) Get(ctx context.Context, v any, query url.Values, path ...string) ([]byte, error) {
-	from := c.Base.JoinPath(path...)
-	from.RawQuery = query.Encode()
-	body, err := fetch(ctx, c.HTTP, from)
-	if err != nil {
+	var body bytes.Buffer
+	const maxSize = 16 << 20
+	if err := c.fetch(ctx, &body, maxSize, query, path); err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(body, v); err != nil {
-		return nil, fmt.Errorf("%s: the response is not from a webhook: %w", from.Redacted(), err)
+	if err := json.Unmarshal(body.Bytes(), v); err != nil {
+		return nil, fmt.Errorf("%s: the response is not from a webhook: %w", c.Base.JoinPath(path...).Redacted(), err)
 	}
-	return body, nil
+	return body.Bytes(), nil
 }
 
-// fetch returns the body of a response. An error response is returned as an error with its message.
-func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, error) {
+// Copy is Get for a page that can be large. It writes the JSON without decoding it.
+func (c *Client) Copy(ctx context.Context, to io.Writer, query url.Values, path ...string) error {
+	const maxSize = 1 << 30
+	return c.fetch(ctx, to, maxSize, query, path)
+}
+
+// fetch writes the body of a response. An error response is returned as an error with its message.
+func (c *Client) fetch(ctx context.Context, to io.Writer, maxSize int64, query url.Values, path []string) error {
+	from := c.Base.JoinPath(path...)
+	from.RawQuery = query.Encode()
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from.String(), nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	req.Header.Set("Accept", "application/json")
-	resp, err := client.Do(req)
+	resp, err := c.HTTP.Do(req)
 	if err != nil {
-		return nil, &UnreachableError{err}
+		return &UnreachableError{err}
 	}
 	defer resp.Body.Close()
-	const maxSize = 16 << 20
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxSize))
-	if err != nil || resp.StatusCode == http.StatusOK {
-		return body, err
+	if resp.StatusCode != http.StatusOK {
+		return errorIn(resp, from)
 	}
+	_, err = io.Copy(to, io.LimitReader(resp.Body, maxSize))
+	return err
+}
 
+func errorIn(resp *http.Response, from *url.URL) error {
+	const maxSize = 1 << 20
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxSize))
+	if err != nil {
+		return err
+	}
 	var problem struct{ Error, Message string } // the webhook sets Error, the API server sets Message
 	_ = json.Unmarshal(body, &problem)          // other servers may respond without JSON
 	switch {
 	case problem.Error != "" && resp.StatusCode == http.StatusNotFound:
-		return nil, page.NotFound(problem.Error)
+		return page.NotFound(problem.Error)
 	case problem.Error != "":
-		return nil, errors.New(problem.Error)
+		return errors.New(problem.Error)
 	case problem.Message != "":
-		return nil, &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: problem.Message}}
+		return &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: problem.Message}}
 	case resp.StatusCode == http.StatusForbidden:
 		const maxLength = 300
 		reason := secret.Clipped(strings.TrimSpace(string(body)), maxLength)
-		return nil, &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: cmp.Or(reason, resp.Status)}}
+		return &UnreachableError{&listwatch.Refusal{Code: resp.StatusCode, Message: cmp.Or(reason, resp.Status)}}
 	case resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout:
-		return nil, &UnreachableError{fmt.Errorf("%s responds with %s", from.Redacted(), resp.Status)}
+		return &UnreachableError{fmt.Errorf("%s responds with %s", from.Redacted(), resp.Status)}
 	}
-	return nil, fmt.Errorf("%s responds with %s; the address of the webhook's pages is server.pagesListen", from.Redacted(), resp.Status)
+	return fmt.Errorf("%s responds with %s; the address of the webhook's pages is server.pagesListen", from.Redacted(), resp.Status)
 }
