@@ -59,7 +59,7 @@ func objectOf(row *status.Row, release string, owner []metav1.OwnerReference) *v
 		},
 		Spec: v1alpha1.Spec{Host: row.Host, Object: kind + "/" + row.Object.Name},
 		Status: v1alpha1.Status{
-			State: string(row.State), StateText: row.State.Text(), Problem: row.IsProblem, Former: row.IsFormer,
+			State: string(row.State), StateText: row.StateText(), Problem: row.IsProblem, Former: row.IsFormer,
 			Reason: string(row.Reason), Why: events.ForUsers(row.Why), Since: metav1.NewTime(row.Since),
 		},
 	}
@@ -72,8 +72,9 @@ func objectOf(row *status.Row, release string, owner []metav1.OwnerReference) *v
 		if in.State == status.Published { // in other states, the records may be those of another team
 			var values []string
 			for _, r := range in.Records {
-				v.Records = append(v.Records, v1alpha1.Record{Type: r.Type, SetID: r.SetID, TTL: r.TTL, Values: slices.Sorted(slices.Values(r.Values))})
-				values = append(values, v.Records[len(v.Records)-1].Values...)
+				sorted := slices.Sorted(slices.Values(r.Values)) // some servers rotate them
+				v.Records = append(v.Records, v1alpha1.Record{Type: r.Type, SetID: r.SetID, TTL: r.TTL, Values: sorted})
+				values = append(values, sorted...)
 			}
 			const maxAnswer = 60 // bytes, because it is a column
 			answers = append(answers, v.View+"="+secret.Clipped(strings.Join(values, ","), maxAnswer))
@@ -94,6 +95,7 @@ func RowOf(o *v1alpha1.DNSName) status.Row {
 	}
 	for _, v := range o.Status.Views {
 		in := status.RowView{View: v.View, Zone: v.Zone, State: status.State(v.State)}
+		in.RecordsUnknown = !slices.Contains([]status.State{status.Published, status.Dropped, status.Refused, status.Unasked}, in.State)
 		for _, r := range v.Records {
 			in.Records = append(in.Records, status.Record{Type: r.Type, SetID: r.SetID, TTL: r.TTL, Values: r.Values})
 		}

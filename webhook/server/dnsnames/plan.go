@@ -33,7 +33,7 @@ func summaryOf(o *v1alpha1.DNSName) summary {
 	s := summary{state: hash(o.Status.State), since: o.Status.Since.Unix(), isProblem: o.Status.Problem}
 	// A restart changes these fields without a change of the name.
 	facts := o.Status
-	facts.Since, facts.Problem, facts.Why = metav1.Time{}, false, events.Gist(facts.Why)
+	facts.Since, facts.Problem, facts.StateText, facts.Why = metav1.Time{}, false, "", events.Gist(facts.Why)
 	var owners []types.UID
 	for _, owner := range o.OwnerReferences {
 		owners = append(owners, owner.UID)

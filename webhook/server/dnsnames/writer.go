@@ -112,7 +112,8 @@ func (w *Writer) objectsOf(rows iter.Seq[status.Row]) iter.Seq[*v1alpha1.DNSName
 	return func(yield func(*v1alpha1.DNSName) bool) {
 		release := w.release.label()
 		for row := range rows {
-			if mayBecomeProblem := !row.IsProblem && row.Why != "" && row.State != status.Dropped && row.State != status.Outside; mayBecomeProblem {
+			isIntended := row.State == status.Dropped || row.State == status.Outside
+			if !row.IsProblem && row.Why != "" && !isIntended { // it becomes a problem if it lasts
 				w.dueAgainAt(time.Now().Add(maxPause))
 			}
 			if row.Object.Namespace != "" && !yield(objectOf(&row, release, w.owner)) {
