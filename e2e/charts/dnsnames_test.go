@@ -2,6 +2,7 @@ package charts_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -43,6 +44,9 @@ func TestATeamReadsItsOwnDNSNames(t *testing.T) {
 	if all := c.kubectl(blog, "--namespace=blog get dnsnames --output=yaml"); strings.Contains(all, "10.1.0.10") {
 		t.Errorf("a team sees the address of another:\n%s", all)
 	}
+	list := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "list", "--namespace=blog", "--kubeconfig="+blog)
+	out, err := list.CombinedOutput()
+	c.must(errors.Join(err, matches(string(out), `blog.example.org +ingress/blog +10.1.0.66 +published`)))
 	for _, command := range []string{"--namespace=shop get dnsnames", "get dnsnames -A", "--namespace=blog delete dnsnames --all"} {
 		c.prints(blog, command, "forbidden")
 	}

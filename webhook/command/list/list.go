@@ -25,6 +25,7 @@ view, its state, and the reason if it is not well.
     spokedns list -A --watch
 
 It asks every webhook in the cluster, with the permissions that explain needs.
+Without them, it prints the DNSNames of your namespace.
 AGE is the time since the state has begun, or since the records of a published
 name have changed. It is unknown if that was before the webhook started.`
 
@@ -81,7 +82,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if f.Relay {
 		return from.relay(ctx, wanted, stdout)
 	}
-	return f.show(ctx, from.rows, wanted, stdout, stderr)
+	return f.show(ctx, from.rowsOrDNSNames(stderr), wanted, stdout, stderr)
 }
 
 // show prints the rows of a source. If only some of them can be read, it prints those, and returns an error.
