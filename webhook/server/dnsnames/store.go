@@ -67,8 +67,9 @@ func (s *store) follow(ctx context.Context, api API, release string, log *slog.L
 			if !listwatch.Refused(err, http.StatusForbidden, http.StatusNotFound) {
 				return // the webhook reports an unreachable API server elsewhere
 			}
-			if refusals == 0 {
-				log.InfoContext(ctx, "DNSNames are optional, and are written once their CRD and the permission exist", "reason", err)
+			if refusals == 0 { // without the error, because the word "forbidden" in a log makes users look for a fault
+				log.InfoContext(ctx, "DNSNames are optional, and are written once their CRD and the permission exist",
+					"permitted", listwatch.Refused(err, http.StatusNotFound))
 			}
 			listwatch.Wait(ctx, sleep.Doubled(time.Second, time.Minute, refusals))
 			refusals++
