@@ -42,17 +42,18 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 			}
 			for _, want := range []string{
 				"ago", "answered with 503", "unreachable since", "Refused to delete 24 records in view public",
-				"cluster spoke-1", "1 rejected", "not owned by external-dns",
+				"cluster spoke-1", "1 rejected", "internal: 5 published", "did you mean blog.example.org?",
+				"not owned by external-dns",
 			} {
 				if !strings.Contains(text, want) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
 
-			const hosts, views = 7, 2
+			const hosts, columns = 8, 3
 			nodes := p.accessibilityTree()
 			for role, want := range map[string]int{
-				"table": 1, "row": 1 + hosts, "rowheader": hosts, "columnheader": 1 + views, "cell": hosts * views, "alert": 1, "search": 1,
+				"table": 1, "row": 1 + hosts, "rowheader": hosts, "columnheader": 1 + columns, "cell": hosts * columns, "alert": 1, "search": 1,
 			} {
 				if got := countRole(nodes, role); got != want {
 					t.Errorf("%d of role %s, want %d", got, role, want)
@@ -100,11 +101,29 @@ func TestOneAndFiveViewsFitEveryScreen(t *testing.T) {
 			t.Run(fmt.Sprintf("%d at %s", views, s), func(t *testing.T) {
 				p := b.open(t, url, s)
 				p.checkLayout(s)
-				if got := countRole(p.accessibilityTree(), "columnheader"); got != 1+views {
-					t.Errorf("%d columns, want %d", got, 1+views)
+				if got := countRole(p.accessibilityTree(), "columnheader"); got != 2+views {
+					t.Errorf("%d columns, want %d", got, 2+views)
 				}
 			})
 		}
+	}
+}
+
+// clickAndAwait clicks on an element, and waits for a page with some words.
+func (p *tab) clickAndAwait(selector string, words ...string) {
+	p.t.Helper()
+	p.do(chromedp.Click(selector))
+	err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
+		text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
+		for _, w := range words {
+			if err == nil && !strings.Contains(text, w) {
+				err = fmt.Errorf("no %q in:\n%s", w, text)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		p.t.Fatal(err)
 	}
 }
 
@@ -113,31 +132,15 @@ func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
 	b := startBrowser(t)
 	url := serveNames(t, names.Site(sampleTime()))
 	p := b.open(t, url, desktop())
-	clickAndAwait := func(selector string, words ...string) {
-		t.Helper()
-		p.do(chromedp.Click(selector))
-		err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
-			text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
-			for _, w := range words {
-				if err == nil && !strings.Contains(text, w) {
-					err = fmt.Errorf("no %q in:\n%s", w, text)
-				}
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-
 	p.do(chromedp.SendKeys("[name=q]", "www"))
-	clickAndAwait("form button", "Names found", "1 to 1 of 1", names.Host)
+	p.clickAndAwait("form button", "Names found", "1 to 1 of 1", names.Host)
 	if text := p.text(); strings.Contains(text, "mail.example.org") {
 		t.Errorf("found too much:\n%s", text)
 	}
-	clickAndAwait("tbody a", "Records in zone example.org", "kubectl")
-	clickAndAwait("header a", "All names", "mail.example.org")
-	clickAndAwait(".chips a", "1 to 1 of 1", "old.example.org")
+	p.clickAndAwait("tbody a", "Records in zone example.org", "kubectl")
+	p.clickAndAwait("header a", "Names found", "1 to 1 of 1") // the filter is kept
+	p.clickAndAwait("header a", "1 to 5 of 5", "mail.example.org")
+	p.clickAndAwait(`.chips a[href*="failed"]`, "1 to 1 of 1", "old.example.org")
 	if problems, _ := p.recorded(); len(problems) > 0 {
 		t.Errorf("Chromium reports problems: %q", problems)
 	}
@@ -163,6 +166,7 @@ func TestLongNamesStayOnTheScreen(t *testing.T) {
 		}
 	}
 	site.Known[0].Host = long
+	site.InVain[0].Object.Name, site.InVain[0].Why = long, long
 	site.Is.Cluster = long
 	site.Is.Notes = []string{long}
 	site.Is.Backends = []view.BackendHealth{{View: long, Kind: long, Broken: long, Why: long}}
