@@ -75,6 +75,7 @@ func subjects() []subject {
 		{"process", (*bench).process},
 		{"hub", (*bench).hub},
 		{"list", (*bench).list},
+		{"listcommand", (*bench).listCommand},
 		{"rfc2136", (*bench).rfc2136},
 		{"etcd", (*bench).etcd},
 		{"zones", (*bench).zones},
