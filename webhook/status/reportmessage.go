@@ -47,8 +47,7 @@ func (r *reporter) describe(of *report.Report) (state, details string) {
 // describeInView returns the state of a report's first host in its view, and the reasons.
 func (r *reporter) describeInView(of *report.Report) (state string, reasons []string) {
 	c, host, v := of.Object, of.Hosts[0], r.Views.ByName[of.View]
-	zone, _ := r.Zoning.ZoneOf(v, host)
-	n := r.name(v, zone, host)
+	n := r.nameIn(of.View, host)
 	why := strings.TrimPrefix(n.Why, n.State.Text()+": ")
 	switch {
 	case of.Reason == report.Published && n.State != Published: // the records were written before external-dns has synchronized
@@ -83,13 +82,29 @@ func (r *reporter) isOverridden(v *zones.View, host string) bool {
 }
 
 // records implements report.Survey.Records.
-func (r *reporter) records(view, host string) string {
-	v := r.Views.ByName[view]
-	if v == nil {
-		return ""
+func (r *reporter) records(view, host string) string { return valuesOf(r.nameIn(view, host).Records) }
+
+// namesOf returns the state of a host in each view that has a zone for it. A row needs it several times, so the last result is kept.
+func (r *reporter) namesOf(host string) []Name {
+	if len(r.lastNames) > 0 && r.lastNames[0].Host == host {
+		return r.lastNames
 	}
-	zone, _ := r.Zoning.ZoneOf(v, host)
-	return valuesOf(r.name(v, zone, host).Records)
+	r.lastNames = make([]Name, 0, len(r.Views.All))
+	for _, v := range r.Views.All {
+		if zone, _ := r.Zoning.ZoneOf(v, host); zone != "" {
+			r.lastNames = append(r.lastNames, r.name(v, zone, host))
+		}
+	}
+	return r.lastNames
+}
+
+// nameIn returns the state of a host in a view, or the zero value if the view has no zone for it.
+func (r *reporter) nameIn(view, host string) Name {
+	names := r.namesOf(host)
+	if i := slices.IndexFunc(names, func(n Name) bool { return n.View == view }); i >= 0 {
+		return names[i]
+	}
+	return Name{}
 }
 
 // denialsOf returns why an object may not use a host.

@@ -45,7 +45,8 @@ type reporter struct {
 	defenses        map[claim.Ref][]view.Defense // by the owner of the name
 	spelling        *ZoneSpelling
 
-	reports []report.Report // of the current object
+	reports   []report.Report // of the current object
+	lastNames []Name          // see namesOf
 }
 
 func (r *reporter) all(yield func([]report.Report) bool) {

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -180,17 +181,6 @@ func stateForObject(n *Name, reports []report.Report) State {
 	return n.State
 }
 
-// namesOf returns the state of a host in each view that has a zone for it.
-func (m *rowMaker) namesOf(host string) []Name {
-	names := make([]Name, 0, len(m.Views.All))
-	for _, v := range m.Views.All {
-		if zone, _ := m.Zoning.ZoneOf(v, host); zone != "" {
-			names = append(names, m.name(v, zone, host))
-		}
-	}
-	return names
-}
-
 func (m *rowMaker) inView(n *Name, state State) RowView {
 	v := RowView{View: n.View, Zone: n.Zone, State: state, RecordsUnknown: n.RecordsUnknown}
 	if state != n.State && state != Published {
@@ -272,10 +262,21 @@ func (m *rowMaker) unrequestedHosts() (hosts []string) {
 			isUnlisted[host] = true
 		}
 	}
-	for _, chunk := range m.allNames() {
-		for _, n := range chunk {
-			if zone, _ := m.Zoning.ZoneOf(n.View, n.host); zone != "" && !isUnlisted[n.host] && len(finding.Requesters(m.Facts, n.host)) == 0 {
-				hosts = append(hosts, n.host)
+	add := func(v *zones.View, host string) {
+		if zone, _ := m.Zoning.ZoneOf(v, host); zone != "" && !isUnlisted[host] && len(finding.Requesters(m.Facts, host)) == 0 {
+			hosts = append(hosts, host)
+		}
+	}
+	for _, host := range slices.AppendSeq(slices.Collect(maps.Keys(m.Unpublished)), m.Rules.RequestedHosts(nil)) {
+		for _, v := range m.Views.All {
+			add(v, host)
+		}
+	}
+	for i := 0; m.Snapshot != nil && i < len(m.Snapshot.Contents); i++ {
+		content := &m.Snapshot.Contents[i]
+		for j := range content.RRsets {
+			if r := &content.RRsets[j]; zones.OwnerIDIn(r) == "" {
+				add(content.View, r.Name)
 			}
 		}
 	}
