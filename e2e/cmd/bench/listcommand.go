@@ -40,6 +40,7 @@ func (b *bench) listCommand(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, in.withLogs(err)
 	}
+	r.reason = "The time of `kubectl exec` is not included."
 	r.ours = []cell{timeCell("", timings["spokedns"])}
 	r.targetWithin(time.Second, r.ours[0])
 	return []row{r}, nil
