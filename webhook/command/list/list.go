@@ -46,12 +46,14 @@ type flags struct {
 	Version kong.VersionFlag `env:"-" help:"Print the version and exit."`
 }
 
-// describeNamespace replaces the help of --namespace, which selects the webhook in all other commands.
-func describeNamespace(k *kong.Kong) error {
+// adaptHelp replaces the help of the flags of pod.Connection, because --namespace selects the webhook in all other commands.
+func adaptHelp(k *kong.Kong) error {
+	help := map[string]string{
+		"namespace": "Namespace of the objects. Default: that of the context, or all for a webhook outside a cluster.",
+		"pod":       "Only ask this pod of a webhook.",
+	}
 	for _, flag := range k.Model.Flags {
-		if flag.Name == "namespace" {
-			flag.Help = "Namespace of the objects. Default: that of the context, or all for a webhook outside a cluster."
-		}
+		flag.Help = cmp.Or(help[flag.Name], flag.Help)
 	}
 	return nil
 }
@@ -60,7 +62,7 @@ func describeNamespace(k *kong.Kong) error {
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
 	var f flags
 	command := program.Flags{Name: "spokedns list", About: about, Version: version, Stdout: stdout, Stderr: stderr}
-	p, err := command.Parser(&f, kong.PostBuild(describeNamespace))
+	p, err := command.Parser(&f, kong.PostBuild(adaptHelp))
 	if err != nil {
 		return err
 	}
