@@ -36,11 +36,11 @@ func (w *watch) run(ctx context.Context, last []item, firstErr error) error {
 	for pause := minPause; sleep.For(ctx, pause) == nil; {
 		start := time.Now()
 		current, err := w.from(ctx, w.wanted)
-		if ctx.Err() != nil {
-			break
-		}
 		pause = min(max(pauseFactor*time.Since(start), minPause), maxPause)
-		if w.report(err); err != nil { // a row that cannot be read has not disappeared
+		if ctx.Err() == nil {
+			w.report(err)
+		}
+		if err != nil { // a row that cannot be read has not disappeared
 			continue
 		}
 		changed := listing{views: current.views, items: changes(last, current.items, w.onlyProblems)}

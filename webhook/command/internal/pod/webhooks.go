@@ -39,7 +39,7 @@ func (c *Connection) Webhooks(ctx context.Context, version string) (all []Webhoo
 	paths := searchPaths(c.Namespace, namespace)
 	releases, err := list(ctx, api, paths[len(paths)-1], "") // the widest one
 	if err != nil || len(releases) == 0 {
-		return only, namespace, nil //nolint:nilerr // Ask also searches single namespaces, and explains the error
+		return only, namespace, nil // Ask also searches single namespaces, and explains the error
 	}
 	for _, replicas := range releases {
 		p, own := newPod(replicas, c.Kubernetes, api), *c
