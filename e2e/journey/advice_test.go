@@ -43,6 +43,9 @@ func (s *site) awaitOutput(command, expression string) string {
 	return match[len(match)-1]
 }
 
+// onlyOwnNamespace returns the setting with which doctor reports no mistakes in the objects of other tests.
+func (s *site) onlyOwnNamespace() string { return "externalDNSFilters: {namespaces: [" + s.ns + "]}\n" }
+
 const (
 	quickDoctor = "spokedns doctor --timeout=1ms"
 	healthy     = " 0 failed, 0 with a warning"
@@ -60,7 +63,8 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 
 	// The record "manual" has no owner. www gets an owner ID that the printed commands must quote for the shell.
 	s.nsupdate("A", "manual", "203.0.113.99")
-	config := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
+	const rules = "- {match: {labels: {via: hub}}, action: rewrite, target: hub}\n- {action: keep}"
+	config := setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.onlyOwnNamespace()}
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.9"}})
 	s.start(config, stack.ExternalDNSConfig{Owner: "team a's $cluster", TXTPrefix: "k8s."})
 	dns.answers("www", "A", "10.1.0.9")

@@ -44,7 +44,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	// doctor gets the flags of external-dns after "--".
 	report := s.doctor(append([]string{"--", "--txt-owner-id=e2e", "--namespace=" + s.ns}, flags...)...)
 	for _, want := range []string{
-		"store: .*targets is ignored: it must be external-dns.kubernetes.io/target",
+		"store.*: .*targets is ignored: it must be external-dns.kubernetes.io/target",
 		`ignored: .*controller is "nginx"`,
 		"staging.*: external-dns's --exclude-domains=.* excludes it",
 		"dangling.*: its CNAME record points to missing",
@@ -76,7 +76,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation external-dns.kubernetes.io/webhook-ttl="soon"`)
 	s.nsupdate("A", "override", "10.7.7.7")
 	s.awaitOutput("spokedns explain "+s.name("override"), "external-dns has undone that")
-	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
+	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no address")
 
 	// For a name that no object requests, explain points to similar names and to wildcards.
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))

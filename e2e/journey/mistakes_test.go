@@ -53,7 +53,7 @@ func (s *site) mistakesInObjects() []mistake {
 		{"paused", apply(annotated("stopped", prefix+"webhook-pause", "true"))},
 		{"hostnme is ignored", apply(withAnnotation("hostnme", prefix+"hostnme", s.name("mqtt")))},
 		{`is "short"`, apply(withAnnotation("short", prefix+"hostname", "short"))},
-		{"but none for .*shop", apply(withAnnotation("zone", prefix+"hostname", "shop."+s.zone[1:2]+s.zone[:1]+s.zone[2:]))},
+		{"but none for .*shop", apply(withAnnotation("zone", prefix+"hostname", strings.Replace(s.name("shop"), "example", "exmaple", 1)))},
 		{"spec.externalIPs", apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})},
 		{"12 names.* address", apply(withoutAddress...)},
 		{"--exclude-domains", apply(at("staging", "10.1.0.4"))},
@@ -102,6 +102,7 @@ func mistakesInSettings() []string {
 func TestDoctorSaysEachMistakeOnce(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)
+	s.ownCluster() // doctor would also report the mistakes of other tests
 	want := mistakesInSettings()
 	for _, m := range slices.Concat(s.mistakesInObjects(), s.mistakesInTheZone()) {
 		m.make()
@@ -125,7 +126,6 @@ func TestDoctorSaysEachMistakeOnce(t *testing.T) {
 		options: fmt.Sprintf(`  gone: {service: {namespace: %[1]s, name: gone}}
   home: {wanIP: {}}
 externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%%{record_type}.'}
-externalDNSFilters: {namespaces: [%[1]s]}
 `, s.ns),
 	}
 	s.startWebhook(stack.WebhookConfig{ConfigYAML: settings.yaml(s), Env: []string{"FLAGS_OF_EXTERNAL_DNS=" + string(asInTheChart)}})

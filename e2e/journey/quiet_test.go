@@ -54,7 +54,7 @@ func TestUsualObjectsCauseNoWarning(t *testing.T) {
 	s.start(setup{views: []view{
 		{name: "public", backend: s.bind(), rules: rules},
 		{name: "internal", backend: s.etcd(), rules: "- {match: {hosts: ['" + s.name("app") + "'], kinds: [ingress]}, action: drop}"},
-	}}, stack.ExternalDNSConfig{Sources: []string{"ingress", "service", "gateway-httproute"}})
+	}, options: s.onlyOwnNamespace()}, stack.ExternalDNSConfig{Sources: []string{"ingress", "service", "gateway-httproute"}})
 
 	// Each object gets its address or its status a moment after its creation.
 	withCertificate := map[string]string{"cert-manager.io/cluster-issuer": "acme", "traefik.ingress.kubernetes.io/router.tls": "true"}

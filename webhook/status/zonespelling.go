@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/status/report"
@@ -42,7 +43,9 @@ func (s *ZoneSpelling) meantBy(domain string) string {
 	if i < 0 {
 		i = slices.IndexFunc(s.zones, func(zone string) bool {
 			hasSimilarLength := max(len(zone)-len(domain), len(domain)-len(zone)) <= 1
-			return hasSimilarLength && strings.Count(zone, ".") == strings.Count(domain, ".") && spelling.IsTypo(domain, zone)
+			isSimilar := hasSimilarLength && strings.Count(zone, ".") == strings.Count(domain, ".") && spelling.IsTypo(domain, zone)
+			// Numbered zones, such as those of site1 and site2, belong to different installations.
+			return isSimilar && !slices.Equal(strings.FieldsFunc(zone, unicode.IsDigit), strings.FieldsFunc(domain, unicode.IsDigit))
 		})
 	}
 	if i >= 0 {

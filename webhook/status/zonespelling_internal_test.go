@@ -6,7 +6,7 @@ import (
 )
 
 func TestWhichZoneAHostMisses(t *testing.T) {
-	s := NewZoneSpelling([]string{"example.org", "example.com", "example.co"})
+	s := NewZoneSpelling([]string{"example.org", "example.com", "example.co", "site1.test"})
 	for host, want := range map[string][2]string{
 		"shop.exmaple.org":  {"example.org", "shop.example.org"},
 		"*.a.examle.org":    {"example.org", "*.a.example.org"},
@@ -14,6 +14,8 @@ func TestWhichZoneAHostMisses(t *testing.T) {
 		"www.example.co":    {},
 		"www.example.net":   {},
 		"wwwexample.org.uk": {},
+		"www.site2.test":    {},
+		"www.stie1.test":    {"site1.test", "www.site1.test"},
 		"localhost":         {},
 		"":                  {},
 	} {

@@ -4,13 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spokedns/spokedns/internal/plaintext"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/server/events"
 )
 
 // The pause between two lists of a watch is pauseFactor times the duration of the last one, so that a large list does not load the pod.
@@ -95,8 +94,7 @@ func changes(before, now []item, onlyProblems bool) (changed []item) {
 	return changed
 }
 
-// gistOf returns what counts as a change of a row. The numbers in a reason do not, because they can be times.
+// gistOf returns what counts as a change of a row.
 func gistOf(i *item) string {
-	words := strings.FieldsFunc(i.Why, unicode.IsDigit)
-	return fmt.Sprint(i.State, i.IsProblem, i.IsFormer, i.Views, words)
+	return fmt.Sprint(i.State, i.IsProblem, i.IsFormer, i.Views, events.Gist(i.Why))
 }

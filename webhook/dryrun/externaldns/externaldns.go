@@ -69,6 +69,9 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 	}
 
 	informerError := informerErrors()
+	ctx, cancel := context.WithCancel(ctx)
+	stopWatching := whenForbidden(informerError, cancel) // a source would wait for a minute
+	defer stopWatching()
 	if err := e.startSources(ctx, cluster); err != nil {
 		if why := informerError.Load(); why != "" {
 			err = fmt.Errorf("%w: %s", err, why)

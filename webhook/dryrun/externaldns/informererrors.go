@@ -1,11 +1,16 @@
 package externaldns
 
 import (
+	"context"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/go-logr/logr/funcr"
 	"k8s.io/klog/v2"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // informerLog is the log of all informers, and remembers the last error.
@@ -27,4 +32,18 @@ func informerErrors() (last *atomic.Value) {
 	}
 	log.last.Store("")
 	return log.last
+}
+
+// whenForbidden calls do once the last error says that an informer may not list its objects. It watches until stop is called.
+func whenForbidden(last *atomic.Value, do func()) (stop func()) {
+	const interval = 50 * time.Millisecond
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		for sleep.For(ctx, interval) == nil {
+			if why, _ := last.Load().(string); strings.Contains(why, "failed to list") && strings.Contains(why, " is forbidden") {
+				do()
+			}
+		}
+	}()
+	return stop
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -98,8 +99,8 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 	case row.State == status.Failed: // only this is the installation's fault
 		g.Status = Failed
 	case row.State == status.Waiting && !s.isWorking(g.View) && !problem.IsStopped(s.Health.Problems):
-		g.why = cause.Reason // without it, the line about the synchronization or the dry run says why
-		if !cause.IsCause() || cause.Kind.IsExclusion() {
+		// The line about the synchronization or the dry run says why it waits, so only the mistakes in its object are news.
+		if g.why = s.mistakesIn(row, cause); g.why == "" {
 			return nil
 		}
 	case row.IsProblem:
@@ -127,10 +128,23 @@ func (s *State) causeOf(row status.Row) finding.Finding {
 	return s.Examiner.Why(s.Facts.ByRef(row.Object), row.Host, evidence)
 }
 
+// mistakesIn returns what is wrong with the object of a row, whatever the state of its name is.
+func (s *State) mistakesIn(row status.Row, cause finding.Finding) (why string) {
+	if s.Facts == nil || s.Facts.ByRef(row.Object) == nil || cause.Kind.IsExclusion() {
+		return ""
+	}
+	for _, f := range append(s.Examiner.Remarks(s.Facts.ByRef(row.Object)), cause) {
+		if !f.Kind.IsExclusion() {
+			why = view.JoinReasons(why, f.Reason)
+		}
+	}
+	return why
+}
+
 // isWorking reports whether the next synchronization should change the names of a view.
-func (s *State) isWorking(view string) bool {
+func (s *State) isWorking(viewName string) bool {
 	waits := func(p problem.Problem) bool {
-		return (p.View == "" || p.View == view) && slices.Contains(p.Kind.Definition().Names, string(report.Pending))
+		return (p.View == "" || p.View == viewName) && slices.Contains(p.Kind.Definition().Names, string(report.Pending))
 	}
 	return !s.DryRun && s.HasSynchronized() && !slices.ContainsFunc(s.Health.Problems, waits)
 }

@@ -35,17 +35,15 @@ func (z *zone) checkOwners() {
 	all := view.OwnersOf(z.content, z.Snapshot)
 	if knowsAllOwners := z.checkOwnershipRecords(registry); knowsAllOwners {
 		z.checkUnowned()
-		if !slices.ContainsFunc(all, func(o view.Owner) bool { return o.ID == registry.Owner() }) {
-			all = append(all, view.Owner{ID: registry.Owner()})
+		if !slices.ContainsFunc(all, func(o view.Owner) bool { return o.Own }) {
+			all = append(all, view.Owner{ID: registry.Owner(), Own: true})
 		}
 	}
 
-	ownNames := 0
 	for _, o := range all {
 		summary := fmt.Sprintf("owner %q has %s", o.ID, describeOwner(o))
 		switch {
-		case o.ID == registry.Owner():
-			ownNames = o.Names
+		case o.Own:
 			z.add(Passed, "owners", fmt.Sprintf("this cluster (%q) has %s", o.ID, describeOwner(o)), "")
 		case o.State == view.OwnerSilent: // that is a problem
 		case o.State == view.OwnerLate:
@@ -60,7 +58,7 @@ func (z *zone) checkOwners() {
 		z.add(Passed, "owners", "several clusters share "+describe(slices.Collect(maps.Keys(shared))), "")
 	}
 	if z.Cluster != nil && !z.content.View.Local && !z.has(problem.HeartbeatFailed) && !z.has(problem.OwnerIDInUse) {
-		z.checkHeartbeat(z.content.Shared.Installations()[registry.Owner()], ownNames > 0)
+		z.checkHeartbeat(z.content.Shared.Installations()[registry.Owner()], z.Snapshot.NamesByOwner(z.content)[registry.Owner()] > 0)
 	}
 }
 

@@ -6,10 +6,12 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -20,7 +22,7 @@ func (s *State) checkZoneNames(v config.View, zones []string, rules policy.Parts
 	typos, outside := status.NewZoneSpelling(zones), map[string][]string{}
 	var onlyHere []string
 	for host := range s.Rules.RequestedHosts(s.Facts) {
-		if zone, _ := s.Zoning.ZoneOf(s.Views.ByName[v.Name], host); zone == "" {
+		if zone, _ := s.Zoning.ZoneOf(s.Views.ByName[v.Name], host); zone == "" && !s.isForOthers(host) {
 			outside[typos.Missed(host)] = append(outside[typos.Missed(host)], host)
 		}
 		isOtherPublisher := func(other config.View) bool { return other.Name != v.Name && rules.IsRequested(other.Name, host) }
@@ -50,6 +52,12 @@ func (s *State) checkZoneNames(v config.View, zones []string, rules policy.Parts
 			". No other view publishes "+describe(onlyHere), problem.FixForMissingZone, onlyHere...)
 	}
 	return l.all
+}
+
+// isForOthers reports whether the filters of external-dns exclude all objects that request a host.
+func (s *State) isForOthers(host string) bool {
+	objects := finding.Requesters(s.Facts, host)
+	return len(objects) > 0 && !slices.ContainsFunc(objects, func(c *claim.Claim) bool { return s.Rules.ExcludingFilters(c, host) == nil })
 }
 
 // whyNoZoneObject describes the DNSZones that a view without zones selects in vain, and those that it could select.
