@@ -50,7 +50,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		"dangling.*: its CNAME record points to missing",
 		"ipv6.*: external-dns does not manage the requested type AAAA",
 		"store.*: clients also get an AAAA record",
-		"mail: external-dns uses its spec.externalIPs",
+		"mail.*: external-dns uses its spec.externalIPs",
 		"--dry-run .* prevents no change",
 	} {
 		if !regexp.MustCompile("WARN .*" + want).MatchString(report) {

@@ -14,6 +14,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
+const objectFix = "correct the object"
+
 // nameGroup is the rows that have the same cause. Its Result has no message yet.
 type nameGroup struct {
 	Result
@@ -86,8 +88,9 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 	if i := slices.IndexFunc(row.Views, func(v status.RowView) bool { return v.State == row.State }); i >= 0 {
 		g.View, g.Zone = row.Views[i].View, row.Views[i].Zone
 	}
-	isRequested := row.Object.Kind != "" && !row.IsFormer
-	switch cause := s.causeOf(row); {
+	cause := s.causeOf(row)
+	isRequested := row.Object.Kind != "" && !row.IsFormer && (row.Host != "" || cause.IsCause())
+	switch {
 	case row.IsFormer && s.RunsOnCopies: // the real external-dns may read objects that the simulated one does not
 		return nil
 	case row.State == status.Outside && cause.Kind == finding.Mistake:
@@ -100,7 +103,7 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 		g.Status = Failed
 	case row.State == status.Waiting && !s.isWorking(g.View) && !problem.IsStopped(s.Health.Problems):
 		// The line about the synchronization or the dry run says why it waits, so only the mistakes in its object are news.
-		if g.why = s.mistakesIn(row, cause); g.why == "" {
+		if g.why, g.Fix = s.mistakesIn(row, cause), objectFix; g.why == "" {
 			return nil
 		}
 	case row.IsProblem:
@@ -186,7 +189,7 @@ func (g *nameGroup) line() Result {
 	switch {
 	case line.Status == Passed || line.Fix != "":
 	case row.Host == "" || row.State == status.Outside || strings.Contains(row.Host, "/"): // explain cannot say more
-		line.Fix = "correct the object"
+		line.Fix = objectFix
 	default:
 		line.Fix = adviceToExplain(row.Host)
 	}

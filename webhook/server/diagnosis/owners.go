@@ -82,7 +82,7 @@ func (z *zone) checkUnowned() {
 		}
 		if owner := z.Snapshot.OwnerOf(z.content.View, r.Key); owner.State.MayBeOurs() {
 			isOwnName[r.Name] = true
-		} else if z.Manages == nil || z.Manages(r.Name, r.Type) {
+		} else {
 			owners[r] = owner
 		}
 	}
@@ -92,7 +92,7 @@ func (z *zone) checkUnowned() {
 		switch isPlain := r.SetID == "" && r.Attrs == nil; {
 		case isOwnName[r.Name] && isPlain && owner.ID == "":
 			otherFamily.Add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
-		case !isOwnName[r.Name] && z.isRequested(r.Name):
+		case !isOwnName[r.Name] && z.isRequested(r.Name) && (z.Manages == nil || z.Manages(r.Name, r.Type)):
 			hostsByOwner[owner.ID], ownerOf[r.Name] = append(hostsByOwner[owner.ID], r.Name), owner
 		}
 	}
