@@ -79,5 +79,6 @@ func zonelessProblems(lister *zones.Lister) []problem.Problem {
 	if lister.Last() == nil || len(lister.Zoning().Of) > 0 || !slices.ContainsFunc(lister.Views.All, searches) { // Last is nil until a listing
 		return nil
 	}
-	return []problem.Problem{{Kind: problem.NoZone, Message: "no view has found a zone, so nothing is published: " + problem.FixForMissingZone}}
+	const message = "no view has found a zone, so nothing is published: " + problem.FixForMissingZone
+	return []problem.Problem{{Kind: problem.NoZone, Message: message}}
 }

@@ -81,7 +81,7 @@ func silentOwnerProblems(snapshot *zones.Snapshot) (all []problem.Problem) {
 	for _, o := range silentOwners(snapshot) {
 		all = append(all, problem.Problem{
 			Kind: problem.OwnerSilent, View: o.View, Zone: o.Zone,
-			Message: fmt.Sprintf("owner %q still has names, but has been silent for a day. Whoever gets its addresses next can answer for them", o.ID),
+			Message: fmt.Sprintf("owner %q still has names, but has been silent for a day. Others can get its addresses", o.ID),
 			Fix:     "if its cluster was removed, use `spokedns takeover --from-owner=" + shell.Quote(o.ID) + " --delete-unrequested`",
 		})
 	}

@@ -32,7 +32,8 @@ func (d *doctor) awaitLeader(ctx context.Context, own []result) (found diagnosis
 func withOwnChecks(judged, own []result) []result {
 	judged = slices.DeleteFunc(judged, func(reported result) bool {
 		i := slices.IndexFunc(own, func(c result) bool {
-			return c.Check == "access" && c.Status == failed && c.View == reported.View && (c.Zone == "" || c.Zone == reported.Zone)
+			isSameZone := c.View == reported.View && (c.Zone == "" || c.Zone == reported.Zone)
+			return c.Check == "access" && c.Status == failed && (isSameZone || reported.View == "")
 		})
 		if i < 0 || reported.Check != "zone" {
 			return false
@@ -68,7 +69,7 @@ func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 		address = d.localURL()
 	}
 	if address == "" {
-		return aboutLeader(skipped, "no running webhook is asked, so one is simulated. Omit the configuration to check a release, or add --url", "")
+		return aboutLeader(skipped, "the webhook is only simulated. Omit the configuration to check a release, or add --url", "")
 	}
 	found, err := pages.Diagnosis(ctx, address)
 	// In the pod of helm test, no webhook listens.

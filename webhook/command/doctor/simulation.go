@@ -16,13 +16,11 @@ func (d *doctor) simulate(ctx context.Context, canSynchronize bool) []result {
 	settings := *d.settings
 	settings.Address = netip.MustParseAddr("10.0.0.1") // without a cluster, it stands for the addresses of targets
 	found, err := settings.Diagnose(ctx, d.given, canSynchronize)
-	if err != nil { // the checks of the services report that, and the objects can still be judged
+	if err != nil { // the objects can be judged without the services
 		settings.EmptyZones = true
-		found, err = settings.Diagnose(ctx, d.given, canSynchronize)
+		found, _ = settings.Diagnose(ctx, d.given, canSynchronize) // the first error is reported
 		found.Checks = slices.DeleteFunc(found.Checks, func(c result) bool { return c.Check == "zone" || c.Check == "owners" })
-	}
-	if err != nil {
-		return []result{{Status: skipped, Check: "names", Message: "no webhook can be simulated: " + err.Error()}}
+		found.Checks = append(found.Checks, result{Status: failed, Check: "zone", Message: err.Error(), Fix: "correct the configuration"})
 	}
 
 	for i, c := range found.Checks {

@@ -60,3 +60,17 @@ func TestTheRecordsAreJudgedAsTheyAre(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAWebhookThatCannotStartIsAFailure(t *testing.T) {
+	d := checkedZone(t, "backend: {rfc2136: {servers: ['127.0.0.1:1'], tsig: {name: k, secretFile: /missing/key}}}", "").doctor
+	d.given, d.settings.Log = d.file, slog.New(slog.DiscardHandler)
+	const canSynchronize = true
+	found := &report{Checks: d.simulate(t.Context(), canSynchronize)}
+	if got := linesOf(found, "zone"); !strings.HasPrefix(got, "fail: ") || !strings.Contains(got, "/missing/key") {
+		t.Errorf("got %q", got)
+	}
+	found.Checks = withOwnChecks(found.Checks, []result{{Status: failed, View: "v", Check: "access"}})
+	if linesOf(found, "zone") != "" {
+		t.Errorf("the check of the access does not take its place: %+v", found.Checks)
+	}
+}

@@ -34,7 +34,8 @@ func checkedZone(t *testing.T, viewSettings, otherSettings string, records ...ba
 			t.Fatal(err)
 		}
 	}
-	d := &doctor{flags: &flags{Like: dryrun.Like{Timeout: time.Minute}}, file: f, settings: &dryrun.Settings{Invocation: &commandline.Invocation{}}}
+	settings := &dryrun.Settings{Invocation: &commandline.Invocation{}}
+	d := &doctor{flags: &flags{Like: dryrun.Like{Timeout: time.Minute}}, file: f, settings: settings}
 	return &zone{
 		doctor: d, report: &report{view: "v", zone: "example.org"},
 		Opened: backendkind.Opened{View: f.Views[0], Backend: zones},

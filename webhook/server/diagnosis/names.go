@@ -6,23 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
-
-const objectFix = "correct the object"
-
-// nameGroup is the rows that have the same cause. Its Result has no message yet.
-type nameGroup struct {
-	Result
-	example status.Row
-	why     string // the cause, as the example has it
-	cause   *int   // the index of the line of the problem that is the cause, if any
-}
 
 // names is the result of checkNames.
 type names struct {
@@ -95,7 +84,7 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 		return nil
 	case row.State == status.Outside && cause.Kind == finding.Mistake:
 		g.why = cause.Reason
-	case row.State == status.Outside && (!row.IsProblem || row.Reason == report.OutsideZones):
+	case row.State == status.Outside && (!row.IsProblem || row.Reason == report.OutsideZones && strings.Contains(row.Host, ".")):
 		return nil // checkZoneNames counts them for each zone that they miss
 	case cause.Kind == finding.Flag, cause.Kind == finding.MissingFlag:
 		g.Check, g.why, g.Fix = "flags", cause.Reason, "unless that is intended, change the flag"
@@ -150,61 +139,4 @@ func (s *State) isWorking(viewName string) bool {
 		return (p.View == "" || p.View == viewName) && slices.Contains(p.Kind.Definition().Names, string(report.Pending))
 	}
 	return !s.DryRun && s.HasSynchronized() && !slices.ContainsFunc(s.Health.Problems, waits)
-}
-
-// isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
-func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool {
-	ofState := map[status.State]report.Reason{
-		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
-		status.LeftAlone: report.LeftAlone,
-	}
-	// A name without an object has no Event, and the most important Event can be about another view than the state.
-	isReason := func(reason string) bool {
-		return reason == string(g.example.Reason) || reason == string(ofState[g.example.State])
-	}
-	isHere := func(p problem.Problem) bool {
-		in := g.example.In(p.View)
-		return p.View == "" || in != nil && (p.Zone == "" || p.Zone == in.Zone)
-	}
-	stopsHere := func(p problem.Problem) bool { return p.Kind.StopsChanges() && isHere(p) }
-	// One zone can stop the synchronization of all.
-	isReached := isHere(p) || g.example.State == status.Waiting && p.Kind.StopsChanges() && !slices.ContainsFunc(all, stopsHere)
-	return g.Fix == "" && isReached && slices.ContainsFunc(p.Kind.Definition().Names, isReason) && strings.Contains(g.why, p.Cause)
-}
-
-func (g *nameGroup) line() Result {
-	row, line := g.example, g.Result
-	slices.Sort(line.Hosts)
-	line.Hosts = slices.Compact(line.Hosts)
-	subject := cmp.Or(row.Host, row.Object.String())
-	if row.Host != "" && row.Object.Kind != "" && !strings.Contains(g.why, row.Object.String()) {
-		subject += " of " + row.Object.String()
-	}
-	if len(line.Hosts) > 1 {
-		subject = fmt.Sprintf("%d names, such as %s", len(line.Hosts), subject)
-	}
-	if line.Message = subject + ": " + g.why; line.Fix == "" && line.Status != Passed && row.State != status.Published {
-		line.Message = subject + ": " + row.State.Text() + ": " + g.why
-	}
-	switch {
-	case line.Status == Passed || line.Fix != "":
-	case row.Host == "" || row.State == status.Outside || strings.Contains(row.Host, "/"): // explain cannot say more
-		line.Fix = objectFix
-	default:
-		line.Fix = adviceToExplain(row.Host)
-	}
-	return line
-}
-
-func adviceToExplain(host string) string {
-	return "`spokedns explain " + shell.Quote(host) + "` has the details"
-}
-
-// describe returns the number of different names, and an example.
-func describe(names []string) string {
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) == 1 {
-		return "1 name, " + names[0]
-	}
-	return fmt.Sprintf("%d names, such as %s", len(names), names[0])
 }

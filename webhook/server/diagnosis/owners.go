@@ -96,7 +96,8 @@ func (z *zone) checkUnowned() {
 			hostsByOwner[owner.ID], ownerOf[r.Name] = append(hostsByOwner[owner.ID], r.Name), owner
 		}
 	}
-	z.warnOf("owners", otherFamily, "unless it is intended, delete it, or give the target an address of that family, and run `spokedns takeover`")
+	z.warnOf("owners", otherFamily,
+		"unless it is intended, delete it, or give the target an address of that family, and run `spokedns takeover`")
 	for _, id := range slices.Sorted(maps.Keys(hostsByOwner)) {
 		hosts := hostsByOwner[id]
 		first := slices.Min(hosts)
