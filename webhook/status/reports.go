@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status/finding"
@@ -231,6 +232,8 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return warningOf(report.Pending, report.Brief), why
 	case state == Unasked, state == Foreign:
 		return r.subjectOfUnrequested(c, v, host), why
+	case state == Published && d.Action == policy.Keep && r.onlyHasAnswerOfOthers(c, v, host):
+		return report.Subject{Reason: report.WithoutAddress, Level: report.Remark, Patience: report.Long}, ""
 	case state == Published && r.WhyContested(v.Name, host) != "":
 		return warningOf(report.Contested, report.Brief), why
 	case state == Published && (d.Conflict != "" || len(d.IgnoredSettings) > 0 || d.InNoView != ""):
@@ -247,6 +250,14 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return report.Subject{Reason: report.Pending, Level: report.Intended}, why
 	}
 	return warningOf(report.Pending, report.Long), why
+}
+
+// onlyHasAnswerOfOthers reports whether an object has no address for a host that is published for another namespace.
+func (r *reporter) onlyHasAnswerOfOthers(c *claim.Claim, v *zones.View, host string) bool {
+	if !c.Awaits(host) && !c.LacksAddress(host) {
+		return false
+	}
+	return ownership.Namespace(r.ownerOfName(r.existingRecords(v, host)).Object()) != c.Namespace
 }
 
 // subjectOfExclusion returns the subject for a host that the rules keep out of a view. That is normal if another view has the name.

@@ -103,6 +103,8 @@ func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exis
 		return Held, d.Detail
 	case d.Rule == policy.Refused:
 		return Refused, d.Detail
+	case k.AwaitsZone[key]:
+		return Waiting, k.Refusals[key]
 	case k.Refusals[key] != "":
 		return Refused, k.Refusals[key]
 	case d.Action == policy.Drop:

@@ -57,6 +57,7 @@ type Reasons struct {
 	Rulings           map[uint64]*Ruling  // those of decisions, by their own hash; most names share one
 	Refusals          map[uint64]string   // why requested records cannot be published
 	Taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
+	AwaitsZone        map[uint64]bool     // those that end when a zone can be read again
 	FailedChanges     map[uint64]string   // why changes of the last Apply failed
 }
 
@@ -350,17 +351,20 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	current := make(map[uint64]string, len(refusals))
-	l.Taken = map[uint64]bool{}
+	l.Taken, l.AwaitsZone = map[uint64]bool{}, map[uint64]bool{}
 	for _, r := range refusals {
 		key := l.HostHash(r.view.Name, r.key.Name)
 		l.Taken[key] = l.Taken[key] || r.isTaken()
+		l.AwaitsZone[key] = errors.Is(r.err, errOwnerUnknown) && (current[key] == "" || l.AwaitsZone[key])
 		current[key] = JoinReasons(current[key], r.key.Type+": "+r.err.Error())
 	}
 
 	counts := map[[2]string]int{}
 	changed := 0
 	for _, r := range refusals {
-		counts[[2]string{r.view.Name, r.label}]++
+		if !errors.Is(r.err, errOwnerUnknown) { // the zone has a problem of its own
+			counts[[2]string{r.view.Name, r.label}]++
+		}
 		if key := l.HostHash(r.view.Name, r.key.Name); current[key] == l.Refusals[key] {
 			continue
 		}
@@ -483,6 +487,9 @@ func (l *decisionLog) problems() []problem.Problem {
 
 // countIn returns a problem that counts the names or records of a view.
 func countIn(kind problem.Kind, view string, count int, what string) problem.Problem {
+	if view == "" {
+		return problem.Problem{Kind: kind, Message: fmt.Sprintf("%d %s, because they are invalid", count, what)}
+	}
 	return problem.Problem{Kind: kind, View: view, Message: fmt.Sprintf("view %s: %d %s", view, count, what)}
 }
 

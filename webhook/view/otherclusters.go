@@ -77,7 +77,10 @@ func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) erro
 	return o.checkOwnerIsReadable(record.Name, holders)
 }
 
-var errOtherCluster = errors.New("the name belongs to another cluster")
+var (
+	errOtherCluster = errors.New("the name belongs to another cluster")
+	errOwnerUnknown = errors.New("another cluster may have the name")
+)
 
 func (o *otherClusters) errOfAnotherCluster(name, namespace string, rival exclusive.Holder) error {
 	advice := adviceForTakenName(o.views.ByName[rival.View])
@@ -135,7 +138,7 @@ func (o *otherClusters) checkOwnerIsReadable(host string, holders []exclusive.Ho
 	for _, v := range o.views.All {
 		zone, _ := o.snapshot.Zoning.ZoneOf(v, host)
 		if at := v.In(zone); o.snapshot.Zoning.Of[at].IsUnreadable() || o.outdated[at] != nil {
-			return fmt.Errorf("another cluster may have the name in view %s, so it waits until zone %s can be read there", v.Name, zone)
+			return fmt.Errorf("%w in view %s, so it waits until zone %s can be read there", errOwnerUnknown, v.Name, zone)
 		}
 	}
 	return nil

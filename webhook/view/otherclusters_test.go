@@ -125,7 +125,7 @@ func TestANewNameWaitsForTheViewThatMayShowItsOwner(t *testing.T) {
 		second.request("dev public payroll 10.2.0.1", "dev public old 10.2.0.1", "dev public new 10.2.0.1")
 		second.expect("payroll", noAddress, "10.1.0.1")
 		second.expect("old", hubAddress, "10.2.0.1")
-		second.expectReport(report.Refused, "waits until zone example.org can be read")
+		second.expectReport(report.Pending, "waits until zone example.org can be read")
 
 		internal.repair()
 		runSpokes(time.Minute, second)

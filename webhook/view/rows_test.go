@@ -115,6 +115,23 @@ func TestNamesThatAreRequestedInVainHaveRows(t *testing.T) {
 	})
 }
 
+func TestAnObjectWithoutAnAddressDoesNotGetTheAnswerOfAnotherTeam(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		owner := &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "vault", Name: "x"}, Hosts: []string{"admin.example.org"}}
+		other := *owner
+		owner.Targets, other.Namespace, other.Pending, other.Created = []string{"10.0.0.2"}, "blog", true, time.Unix(1, 0)
+		published := object{claim: owner, endpoints: eps{a("admin.example.org", "10.0.0.2").WithLabel("resource", owner.Ref.String())}}
+		for _, objects := range [][]object{{published}, {published, {claim: &other}}} {
+			s.setObjects(objects)
+			runSpokes(2*time.Minute, s)
+		}
+		s.rig.expectRows(t,
+			"ingress/blog/x admin.example.org unasked problem=false public:dropped internal:unasked | ",
+			"ingress/vault/x admin.example.org published problem=false public:dropped internal:published[10.0.0.2]")
+	})
+}
+
 func TestANameKeepsItsRowUntilItIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSpokes(t, "spoke-1")[0]

@@ -27,13 +27,14 @@ func (d *doctor) awaitLeader(ctx context.Context, own []result) (found diagnosis
 	return found
 }
 
-// withOwnChecks joins the report of the webhook and the checks of doctor. If both fail to read a zone, only the check remains, because it
+// withOwnChecks joins the report of the webhook and the checks of doctor. If both fail to use a zone, only the check remains, because it
 // names the identity and has the advice for the error.
 func withOwnChecks(judged, own []result) []result {
 	judged = slices.DeleteFunc(judged, func(reported result) bool {
 		i := slices.IndexFunc(own, func(c result) bool {
 			isSameZone := c.View == reported.View && (c.Zone == "" || c.Zone == reported.Zone)
-			return c.Check == "access" && c.Status == failed && (isSameZone || reported.View == "")
+			isSameRequest := c.Check == "access" || c.Check == "write" && reported.Problem != "" && reported.Refusal == ""
+			return isSameRequest && c.Status == failed && (isSameZone || reported.View == "")
 		})
 		if i < 0 || reported.Check != "zone" {
 			return false

@@ -153,6 +153,14 @@ func TestEachCauseHasOneLine(t *testing.T) {
 				"warn names[NamesWait]: 2 names, such as a.org: held: ingress/shop/a is paused",
 			},
 		},
+		"all names have another owner": {
+			func(w *webhook) {
+				const why = "ownership record %s names owner b. Compare both"
+				w.addName("a.org", status.LeftAlone, report.LeftAlone, fmt.Sprintf(why, "a-a.org"))
+				w.addName("*.org", status.LeftAlone, report.LeftAlone, fmt.Sprintf("view x: "+why+"; view y: "+why, "cname-any.org", "a-any.org"))
+			},
+			[]string{"warn names[]: 2 names"},
+		},
 		"a name is pending": {
 			func(w *webhook) { w.addName("a.org", status.Waiting, report.Pending, "unmanaged type") },
 			[]string{"warn names[]: a.org of ingress/shop/a: pending"},

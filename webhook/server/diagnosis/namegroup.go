@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,6 +21,20 @@ type nameGroup struct {
 	example status.Row
 	why     string // the cause, as the example has it
 	cause   *int   // the index of the line of the problem that is the cause, if any
+}
+
+// place matches where a reason applies: in which views, and to which ownership record.
+var place = regexp.MustCompile(`^view [^:]+: |ownership record \S+`)
+
+// key returns what the rows of a group have in common. It is the same for "a.org is paused" and "view b: b.org is paused".
+func (g *nameGroup) key() string {
+	row := g.example
+	reasons := strings.Split(strings.NewReplacer(row.Object.String(), "", cmp.Or(row.Host, "\x00"), "").Replace(g.why), "; ")
+	for i := range reasons {
+		reasons[i] = place.ReplaceAllString(reasons[i], "")
+	}
+	slices.Sort(reasons)
+	return fmt.Sprint(g.Status, row.Reason, slices.Compact(reasons))
 }
 
 // isAffectedBy reports whether the names are in a state that a problem causes, or sums up.

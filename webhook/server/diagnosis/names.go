@@ -40,9 +40,7 @@ func (s *State) checkNames() (found names) {
 			found.isTaken[row.Host] = true
 		}
 		found.arePending = found.arePending || row.State == status.Waiting && g.Check == "names" && s.isWorking(g.View)
-		// The key is the same for "a.org is paused" and "b.org is paused".
-		cause := strings.NewReplacer(row.Object.String(), "", cmp.Or(row.Host, "\x00"), "").Replace(g.why)
-		key := fmt.Sprint(g.Status, row.Reason, cause)
+		key := g.key()
 		if first := groups[key]; first == nil {
 			groups[key], found.problems = g, append(found.problems, g)
 		} else if first.Hosts = append(first.Hosts, g.Hosts...); row.Compare(first.example) < 0 {

@@ -103,6 +103,8 @@ func TestUnpairedRoles(t *testing.T) {
 		"[" + role + ", " + binding + "]": "",
 		"[" + role + "]":                  "has no binding",
 		"[" + binding + "]":               "does not exist",
+
+		`[{metadata: {name: a, labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}}}]`: "",
 	})
 }
 

@@ -44,6 +44,7 @@ func unpairedRoles(objects []rbacv1.RoleBinding) (all []string) {
 	for _, o := range objects {
 		bindsRoleOfSameName := o.RoleRef.Name == o.Name
 		switch {
+		case o.Labels["rbac.authorization.k8s.io/aggregate-to-view"] != "": // it becomes a part of other roles
 		case isRole(o) && !isBound[o.Name]:
 			all = append(all, "permissions are missing, because the role "+o.Name+" has no binding")
 		case bindsRoleOfSameName && !exists[o.Name]:
