@@ -8,37 +8,35 @@ type HostCounts struct {
 	All    map[State]int `json:"all"`
 }
 
-// numberHosts sets the hostIndex of all names, so that a query counts hosts without a map. It returns the number of hosts.
-func numberHosts(chunks [][]listed) int {
-	indexes := map[string]int32{}
-	for _, chunk := range chunks {
-		for i := range chunk {
-			n := &chunk[i]
-			index, isKnown := indexes[n.host]
-			if !isKnown {
-				index = int32(len(indexes))
-				indexes[n.host] = index
-			}
-			n.hostIndex = index
-		}
-	}
-	return len(indexes)
-}
-
-// tally counts names and their hosts by state.
+// tally counts names and their hosts. The names of one host must follow each other.
 type tally struct {
-	names, hosts []int    // by index in States()
-	seen         []uint16 // by hostIndex, with a bit for each state
+	names, hosts int
+	lastHost     string
 }
 
-func newTally(hostCount int) *tally {
-	return &tally{names: make([]int, len(States())), hosts: make([]int, len(States())), seen: make([]uint16, hostCount)}
-}
-
-func (t *tally) add(n *listed) {
-	t.names[n.state]++
-	if bit := uint16(1) << n.state; t.seen[n.hostIndex]&bit == 0 {
-		t.seen[n.hostIndex] |= bit
-		t.hosts[n.state]++
+func (t *tally) add(host string) {
+	t.names++
+	if host != t.lastHost {
+		t.hosts, t.lastHost = t.hosts+1, host
 	}
+}
+
+// tallies has a tally for each state that occurs.
+type tallies map[State]*tally
+
+func (t tallies) add(n *listed) {
+	ofState := t[n.state]
+	if ofState == nil {
+		ofState = &tally{}
+		t[n.state] = ofState
+	}
+	ofState.add(n.host)
+}
+
+func (t tallies) counts() (names, hosts map[State]int) {
+	names, hosts = map[State]int{}, map[State]int{}
+	for state, counted := range t {
+		names[state], hosts[state] = counted.names, counted.hosts
+	}
+	return names, hosts
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/policy/exclusive"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/parallel"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -30,11 +30,8 @@ type Query struct {
 }
 
 // selectsZone reports whether a zone matches View and Zone.
-func (q *Query) selectsZone(at zones.ViewZone) bool {
-	if q.View != "" && q.View != at.View.Name {
-		return false
-	}
-	return q.Zone == "" || q.Zone == at.Zone
+func (q *Query) selectsZone(viewName, zone string) bool {
+	return cmp.Or(q.View, viewName) == viewName && cmp.Or(q.Zone, zone) == zone
 }
 
 // DefaultLimit is how many host names are on a page.
@@ -58,11 +55,39 @@ type Listing struct {
 	Hosts HostCounts `json:"hosts,omitzero"`
 }
 
+// listed is a name and its state.
+type listed struct {
+	*zones.ViewZone
+	host  string
+	state State
+}
+
 // survey is the states of all names.
 type survey struct {
-	chunks    [][]listed
-	hostCount int
-	upTo      time.Time // they show all changes of objects before this time
+	names []listed // in the order of a Listing
+	total tallies
+	upTo  time.Time // they show all changes of objects before this time
+}
+
+func (j *Judge) surveyNames() survey {
+	s := survey{upTo: j.CompleteUpTo(), total: tallies{}} // first, so that the states are at least that new
+	k := j.knowledge()
+	for host, at := range k.allNames(k.Facts) {
+		s.names = append(s.names, listed{ViewZone: at, host: host})
+	}
+	_ = parallel.InChunks(len(s.names), func(_, from, to int) { // it only fails after a panic
+		for i := from; i < to; i++ {
+			n := &s.names[i]
+			n.state, _ = k.state(*n.ViewZone, n.host, k.firstRecord(n.View, n.host) != nil)
+		}
+	})
+	slices.SortFunc(s.names, func(a, b listed) int {
+		return cmp.Or(strings.Compare(a.host, b.host), slices.Index(k.Views.All, a.View)-slices.Index(k.Views.All, b.View))
+	})
+	for i := range s.names {
+		s.total.add(&s.names[i])
+	}
+	return s
 }
 
 // Names returns a page of the names that match a query. A query for Suspicious names also starts a synchronization, because
@@ -71,130 +96,47 @@ func (j *Judge) Names(q Query) Listing {
 	if q.Situation == Suspicious {
 		j.EndQuiet()
 	}
-	all, determinedAt := j.survey.Get(func() survey {
-		upTo := j.CompleteUpTo() // first, so that the states are at least that new
-		chunks := j.knowledge().allNames()
-		return survey{chunks: chunks, hostCount: numberHosts(chunks), upTo: upTo}
-	})
+	all, determinedAt := j.survey.Get(j.surveyNames)
 	k := j.knowledge()
-	states := States()
-	matching, total := newTally(all.hostCount), newTally(all.hostCount)
-	namespaceHosts := k.hostsOf(q.Namespace)
-	chosen := page{views: k.Views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit), seen: make([]bool, all.hostCount)}
-	for _, chunk := range all.chunks {
-		for i := range chunk {
-			n := &chunk[i]
-			total.add(n)
-			if !k.matches(n, &q, namespaceHosts) {
-				continue
-			}
-			matching.add(n)
-			if q.State == "" || q.State == states[n.state] {
-				chosen.add(n)
-			}
+	out := Listing{At: determinedAt, Names: []Name{}, Owners: k.owners(&q)}
+	namespaceHosts, matching := k.hostsOf(q.Namespace), tallies{}
+	var found, before tally
+	for i := range all.names {
+		n := &all.names[i]
+		if !k.matches(n, &q, namespaceHosts) {
+			continue
+		}
+		matching.add(n)
+		if q.State != "" && q.State != n.state {
+			continue
+		}
+		found.add(n.host)
+		switch {
+		case n.host <= q.After:
+			before = found
+		case found.hosts-before.hosts <= cmp.Or(q.Limit, DefaultLimit):
+			out.Names = append(out.Names, k.name(*n.ViewZone, n.host))
+		default:
+			out.Next = out.Names[len(out.Names)-1].Host
 		}
 	}
-	chosen.cut()
 
-	out := Listing{
-		At: determinedAt, SecondsBehind: time.Since(all.upTo).Seconds(), Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
-		States: countsByState(matching.names), All: countsByState(total.names), Names: make([]Name, len(chosen.names)),
-		Hosts: HostCounts{
-			Found: chosen.hostsFound, Before: chosen.hostsBefore, States: countsByState(matching.hosts), All: countsByState(total.hosts),
-		},
-	}
-	for i, n := range chosen.names {
-		out.Names[i] = k.name(n.View, n.Zone, n.host)
-	}
-	if chosen.more {
-		out.Next = chosen.last
-	}
+	out.Found, out.Hosts.Found = found.names, found.hosts
+	out.Before, out.Hosts.Before = before.names, before.hosts
+	out.States, out.Hosts.States = matching.counts()
+	out.All, out.Hosts.All = all.total.counts()
+	out.SecondsBehind = time.Since(all.upTo).Seconds()
 	return out
-}
-
-// countsByState converts numbers in the order of States to a map without zeros.
-func countsByState(counts []int) map[State]int {
-	byState := map[State]int{}
-	for i, state := range States() {
-		if counts[i] > 0 {
-			byState[state] = counts[i]
-		}
-	}
-	return byState
-}
-
-// page collects the names of a page: the first limit host names that sort behind after. Names can be added in any order.
-type page struct {
-	views []*zones.View // the order of the views, for sorting
-	after string
-	limit int // maximum number of host names
-
-	found       int // number of added names
-	before      int // number of those that belong on previous pages
-	names       []*listed
-	last        string // the last host name that can still be on the page; "" if not known yet
-	lenAfterCut int    // number of names after the last cut
-	more        bool   // there is a next page
-
-	hostsFound, hostsBefore int    // like found and before, but a host counts once
-	seen                    []bool // by hostIndex
-}
-
-// pagesBetweenCuts is how many pages of names add collects before it sorts them and discards the surplus.
-const pagesBetweenCuts = 4
-
-func (p *page) add(n *listed) {
-	p.found++
-	if !p.seen[n.hostIndex] {
-		p.seen[n.hostIndex] = true
-		p.hostsFound++
-		if n.host <= p.after {
-			p.hostsBefore++
-		}
-	}
-	switch {
-	case n.host <= p.after:
-		p.before++
-	case p.last != "" && n.host > p.last:
-		p.more = true
-	default:
-		p.names = append(p.names, n)
-		if len(p.names) > p.lenAfterCut+pagesBetweenCuts*p.limit {
-			p.cut()
-		}
-	}
-}
-
-// cut removes the names after the end of the page.
-func (p *page) cut() {
-	slices.SortFunc(p.names, func(a, b *listed) int {
-		return cmp.Or(strings.Compare(a.host, b.host), cmp.Compare(slices.Index(p.views, a.View), slices.Index(p.views, b.View)))
-	})
-
-	hosts := 0
-	for i, n := range p.names {
-		if i > 0 && n.host == p.names[i-1].host {
-			continue // the same host in another view
-		}
-		hosts++
-		if hosts > p.limit {
-			p.last = p.names[i-1].host
-			p.names = p.names[:i]
-			p.more = true
-			break
-		}
-	}
-	p.lenAfterCut = len(p.names)
 }
 
 // matches reports whether a name matches all fields of the query but State. namespaceHosts is the result of hostsOf.
 func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool) bool {
 	switch {
-	case !q.selectsZone(*n.ViewZone):
+	case !q.selectsZone(n.View.Name, n.Zone):
 		return false
 	case !q.isPartOf(n.host):
 		return false
-	case q.Owner != "" && !k.hasOwner(n, q.Owner):
+	case q.Owner != "" && !slices.Contains(k.ownerIDs(n.View, n.host), q.Owner):
 		return false
 	case q.Situation != "" && !k.isIn(q.Situation, n):
 		return false
@@ -203,12 +145,12 @@ func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool)
 	}
 	// If the object is unwatched or deleted, only the ownership record shows its namespace.
 	_, isDeletionPending := k.Verdicts[k.HostHash(n.View.Name, n.host)]
-	mayLackObject := k.Facts == nil || States()[n.state] == Leaving || isDeletionPending
+	mayLackObject := k.Facts == nil || n.state == Leaving || isDeletionPending
 	return mayLackObject && k.wasPublishedFor(n, q.Namespace)
 }
 
 func (k *knowledge) isIn(wanted Situation, n *listed) bool {
-	situation, _ := k.situation(*n.ViewZone, n.host, States()[n.state])
+	situation, _ := k.situation(*n.ViewZone, n.host, n.state)
 	return situation == wanted
 }
 
@@ -245,15 +187,22 @@ func (k *knowledge) owners(q *Query) []view.Owner {
 	}
 	for i := range k.Snapshot.Contents {
 		content := &k.Snapshot.Contents[i]
-		if q.selectsZone(content.ViewZone) {
+		if q.selectsZone(content.View.Name, content.Zone) {
 			all = append(all, view.OwnersOf(content, k.Snapshot)...)
 		}
 	}
 	return all
 }
 
-// hasOwner reports whether an owner ID has records of a name.
-func (k *knowledge) hasOwner(n *listed, id string) bool {
-	isOwner := func(h exclusive.Holder) bool { return h.Owner == id && h.Exists }
-	return k.Snapshot != nil && slices.ContainsFunc(k.Snapshot.Holders(n.View, n.host), isOwner)
+// ownerIDs returns the owner IDs that have records of a name.
+func (k *knowledge) ownerIDs(v *zones.View, host string) (ids []string) {
+	if k.Snapshot == nil {
+		return nil
+	}
+	for _, holder := range k.Snapshot.Holders(v, host) {
+		if holder.Exists {
+			ids = append(ids, holder.Owner)
+		}
+	}
+	return ids
 }

@@ -190,29 +190,28 @@ func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner
 // explain returns the state of a host name in each view that has a zone for it.
 func (k *knowledge) explain(host string) []Name {
 	var names []Name
-	for _, v := range k.Views.All {
-		if zone, _ := k.Zoning.ZoneOf(v, host); zone != "" {
-			n := k.name(v, zone, host)
-			n.Findings = k.findings(&n)
-			n.Hints = slices.Concat(n.otherFindings(), k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
-			names = append(names, n)
-		}
+	for at := range k.zonesOf(host) {
+		n := k.name(at, host)
+		n.Findings = k.findings(&n)
+		n.Hints = slices.Concat(n.otherFindings(), k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
+		names = append(names, n)
 	}
 	return names
 }
 
 // name returns the state of a name in a zone of a view.
-func (k *knowledge) name(v *zones.View, zone, host string) Name {
+func (k *knowledge) name(at zones.ViewZone, host string) Name {
+	v := at.View
 	existing := k.existingRecords(v, host)
 	claims := k.claims(host)
 	_, isInUse := k.Zoning.ZoneOf(v, host)
-	n := Name{View: v.Name, Host: host, Zone: zone, RecordsUnknown: !isInUse || k.Snapshot == nil}
+	n := Name{View: v.Name, Host: host, Zone: at.Zone, RecordsUnknown: !isInUse || k.Snapshot == nil}
 	for _, c := range k.HistoryOf(v.Name, host) {
 		n.History = append(n.History, Change(c))
 	}
 
-	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
-	n.Situation, n.Until = k.situation(v.In(zone), host, n.State)
+	n.State, n.Why = k.state(at, host, len(existing) > 0)
+	n.Situation, n.Until = k.situation(at, host, n.State)
 	n.DeletionBlocked = (n.State == Failed || n.State == LeftAlone) && k.Verdicts[k.HostHash(v.Name, host)].NeedsConfirmation()
 	n.Grounds, n.GroundsSince = k.GroundsOf(view.NameInView{View: v.Name, Host: host})
 	if d, decided := k.decisionForHost(v, host); decided {

@@ -90,10 +90,8 @@ func (r *reporter) namesOf(host string) []Name {
 		return r.lastNames
 	}
 	r.lastNames = make([]Name, 0, len(r.Views.All))
-	for _, v := range r.Views.All {
-		if zone, _ := r.Zoning.ZoneOf(v, host); zone != "" {
-			r.lastNames = append(r.lastNames, r.name(v, zone, host))
-		}
+	for at := range r.zonesOf(host) {
+		r.lastNames = append(r.lastNames, r.name(at, host))
 	}
 	return r.lastNames
 }

@@ -116,17 +116,16 @@ func (r *reporter) add(c *claim.Claim, host string, subject report.Subject, why 
 
 // addHost adds a host to the reports about the object itself, or else to those of each view.
 func (r *reporter) addHost(c *claim.Claim, host string) {
-	isInZone := slices.ContainsFunc(r.Views.All, func(v *zones.View) bool {
-		zone, _ := r.Zoning.ZoneOf(v, host)
-		return zone != ""
-	})
+	isInZone := r.isInZone(host)
 	isFiltered := r.Rules.ExcludingFilters(c, host) != nil
 	switch {
 	case host == finding.NoHost && !isFiltered, isInZone && (isFiltered || slices.Contains(c.Unserved, host)) && !r.isLeaving(c, host):
 		cause := r.examiner.Why(c, host, finding.Unreported)
 		r.add(c, host, subjectOfCause(cause), cmp.Or(cause.Reason, finding.NoHostReason))
 	case isInZone:
-		r.addInViews(c, host)
+		for at := range r.zonesOf(host) {
+			r.addInZone(c, at, host)
+		}
 	case isFiltered: // it is meant for another installation
 	default:
 		r.addOutside(c, host)
@@ -148,14 +147,6 @@ func (r *reporter) addOutside(c *claim.Claim, host string) {
 	case c.Awaits(host) || c.LacksAddress(host) || why != "": // external-dns does not report it yet
 		subject.Patience = report.Long
 		r.add(c, host, subject, why)
-	}
-}
-
-func (r *reporter) addInViews(c *claim.Claim, host string) {
-	for _, v := range r.Views.All {
-		if zone, _ := r.Zoning.ZoneOf(v, host); zone != "" {
-			r.addInZone(c, v.In(zone), host)
-		}
 	}
 }
 

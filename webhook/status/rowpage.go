@@ -31,7 +31,7 @@ func (q *Query) isPartOf(host string) bool {
 }
 
 func (q *Query) selectsView(v RowView) bool {
-	return cmp.Or(q.View, v.View) == v.View && cmp.Or(q.Zone, v.Zone) == v.Zone && cmp.Or(q.Situation, v.Situation) == v.Situation &&
+	return q.selectsZone(v.View, v.Zone) && cmp.Or(q.Situation, v.Situation) == v.Situation &&
 		(q.Owner == "" || slices.Contains(v.Owners, q.Owner))
 }
 
@@ -67,6 +67,7 @@ type ViewCounts struct{ Published, Pending, Unknown int }
 func PageOf(rows iter.Seq[Row], q Query) RowPage {
 	p, limit := RowPage{States: map[State]int{}, Views: map[string]ViewCounts{}}, cmp.Or(q.Limit, DefaultLimit)
 	states, counted := append(RowStates(), WithProblem), map[[2]string]bool{}
+	const pagesBetweenCuts = 4
 	var before []string
 	for row := range rows {
 		p.count(&row, counted)

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -186,16 +185,9 @@ func (m *rowMaker) inView(n *Name, state State) RowView {
 	if state != n.State && state != Published {
 		return v
 	}
-	v.Situation, v.Records = n.Situation, n.Records
+	v.Situation, v.Records, v.Owners = n.Situation, n.Records, m.ownerIDs(m.Views.ByName[n.View], n.Host)
 	for i := range v.Records {
 		v.Records[i].Owner, v.Records[i].Object = "", "" // they can name an object in another namespace
-	}
-	if m.Snapshot != nil {
-		for _, holder := range m.Snapshot.Holders(m.Views.ByName[n.View], n.Host) {
-			if holder.Exists {
-				v.Owners = append(v.Owners, holder.Owner)
-			}
-		}
 	}
 	return v
 }
@@ -262,22 +254,9 @@ func (m *rowMaker) unrequestedHosts() (hosts []string) {
 			isUnlisted[host] = true
 		}
 	}
-	add := func(v *zones.View, host string) {
-		if zone, _ := m.Zoning.ZoneOf(v, host); zone != "" && !isUnlisted[host] && len(finding.Requesters(m.Facts, host)) == 0 {
+	for host := range m.allNames(nil) {
+		if !isUnlisted[host] && len(finding.Requesters(m.Facts, host)) == 0 && m.isInZone(host) {
 			hosts = append(hosts, host)
-		}
-	}
-	for _, host := range slices.AppendSeq(slices.Collect(maps.Keys(m.Unpublished)), m.Rules.RequestedHosts(nil)) {
-		for _, v := range m.Views.All {
-			add(v, host)
-		}
-	}
-	for i := 0; m.Snapshot != nil && i < len(m.Snapshot.Contents); i++ {
-		content := &m.Snapshot.Contents[i]
-		for j := range content.RRsets {
-			if r := &content.RRsets[j]; zones.OwnerIDIn(r) == "" {
-				add(content.View, r.Name)
-			}
 		}
 	}
 	slices.Sort(hosts)
