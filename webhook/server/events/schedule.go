@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	briefPatience = 4 * time.Second
-	longPatience  = 70 * time.Second // longer than the default interval of external-dns
 	// One survey adds at most maxNews reports about changes, and each waits at most newsLifetime for its turn.
 	maxNews      = 500
 	newsLifetime = 5 * time.Minute
@@ -203,7 +201,7 @@ func (s *schedule) hasChanged(r *report.Report, now time.Time) bool {
 // lacksFirstEvent reports whether a new object has no Event about a view, because its names already had their records.
 func (s *schedule) lacksFirstEvent(r *report.Report, all []report.Report, last lastEvent, now time.Time) bool {
 	created := r.Object.Created
-	isNew := created.After(s.startedAt) && now.Sub(created) < longPatience
+	isNew := created.After(s.startedAt) && now.Sub(created) < report.Long.Duration()
 	return r.Level == report.Unchanged && isNew && !last.created.Equal(created) && !isReplaced(r, all)
 }
 
@@ -235,16 +233,14 @@ func periodOf(object *claim.Claim, now time.Time) int64 {
 func (e *entry) isDue(now time.Time) bool {
 	switch {
 	case e.Level == report.Intended: // a new object usually changes again at once
-		return e.isChanged && now.Sub(e.since) >= briefPatience
+		return e.isChanged && now.Sub(e.since) >= report.Brief.Duration()
 	case !isLasting(e.Subject):
 		return e.isChanged
 	case e.told != 0:
-		hasNewReason := e.isChanged && now.Sub(e.changedAt) >= briefPatience
+		hasNewReason := e.isChanged && now.Sub(e.changedAt) >= report.Brief.Duration()
 		return e.toldPeriod != periodOf(e.object, now) || hasNewReason && (now.Sub(e.toldAt) >= minInterval || e.since.After(e.toldAt))
-	case e.Patience == report.Long:
-		return now.Sub(e.since) >= longPatience
 	}
-	return now.Sub(e.since) >= briefPatience
+	return now.Sub(e.since) >= e.Patience.Duration()
 }
 
 // eventFor returns the Event for a due report with a message. isNew is false if the last Event has said the same.
