@@ -148,16 +148,9 @@ func (a All) ShowsOwners() bool {
 	return a.Query.Owner != "" || slices.ContainsFunc(a.Owners, isOtherOrHasHeartbeat)
 }
 
-// maxSilence is the time without a request of external-dns after which the page shows a problem. The chart's alert uses the same time.
-const maxSilence = 5 * time.Minute
-
-// Silent reports whether the last request of external-dns was too long ago.
+// Silent reports whether external-dns has sent no request yet, or pauses for too long.
 func (a All) Silent() bool {
-	if len(a.Health.Calls) == 0 || a.has(func(p problem.Problem) bool { return p.Kind == problem.ExternalDNSSilent }) {
-		return true
-	}
-	latest := a.Health.Calls[0]
-	return a.Now.Sub(latest.At) > maxSilence
+	return len(a.Health.Calls) == 0 || a.has(func(p problem.Problem) bool { return p.Kind == problem.ExternalDNSSilent })
 }
 
 // Mood returns the color of the page.
