@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/page/pagetest"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/history"
 )
 
 func moment() time.Time { return time.Date(2026, 11, 21, 3, 0, 39, 0, time.UTC) }
@@ -87,7 +88,7 @@ func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := page.Names{Health: s.Health(), Listing: s.Names(status.Query{})}
-	if diff := cmp.Diff(want, names, cmp.AllowUnexported(status.Change{})); diff != "" {
+	if diff := cmp.Diff(want, names, cmp.AllowUnexported(history.Change{})); diff != "" {
 		t.Errorf("/names (-want +got):\n%s", diff)
 	}
 	for path, want := range map[string][]status.Row{"/rows": slices.Collect(s.Rows()), "/rows?namespace=none": {}} {
@@ -103,7 +104,7 @@ func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 	if err := json.Unmarshal(send(s, "GET", "/names/"+pagetest.Host).Body.Bytes(), &e); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(s.Explain(pagetest.Host), e.Views, cmp.AllowUnexported(status.Change{})); diff != "" {
+	if diff := cmp.Diff(s.Explain(pagetest.Host), e.Views, cmp.AllowUnexported(history.Change{})); diff != "" {
 		t.Errorf("/names/%s (-want +got):\n%s", pagetest.Host, diff)
 	}
 }
@@ -119,7 +120,7 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 		Owner:   evil, Object: evil,
 		Answers: []status.Answer{{Server: evil, Problem: evil, Records: []status.Record{{Type: evil, Values: []string{evil}}}}},
 	}
-	n.History = make([]status.Change, 1)
+	n.History = make([]history.Change, 1)
 	n.History[0].Old = []string{evil}
 	n.History[0].New = []string{evil}
 	n.History[0].Why = evil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view/history"
 )
 
 // Text writes the state of the name for a terminal. The first line is the answer, and the next is what to do.
@@ -210,7 +211,7 @@ func part(p status.Part) string {
 }
 
 // changed describes a change of a record.
-func changed(c status.Change) string {
+func changed(c history.Change) string {
 	s := c.Op + " " + c.Type
 	if len(c.Old) > 0 {
 		s += " " + strings.Join(c.Old, " ")

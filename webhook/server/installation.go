@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/annotation"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -44,10 +43,7 @@ func (s *Server) Judge() *status.Judge { return s.judge.Load() }
 func (s *Server) useJudge(p *view.Provider, f *config.File) {
 	in := finding.Installation{Keys: MetadataKeys(f), ReadsListenerSets: f.Filters.ListenerSets, Flags: s.invocation.OfExternalDNS}
 	if w := s.watcher; w != nil {
-		in.IngressClasses = w.IngressClasses
-		in.Attachment = func(route claim.Ref, host string) finding.Attachment {
-			return finding.Attachment(w.Attachment(route, host))
-		}
+		in.IngressClasses, in.Attachment = w.IngressClasses, w.Attachment
 	}
 	s.judge.Store(status.NewJudge(p, in))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/history"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -70,26 +71,26 @@ func (s State) Text() string {
 
 // Name is the state of a host name in a view, and the reasons.
 type Name struct {
-	View     string        `json:"view"`
-	Host     string        `json:"host"`
-	Zone     string        `json:"zone"`
-	State    State         `json:"state"`
-	Why      string        `json:"why,omitempty"`
-	Since    time.Time     `json:"since,omitzero"`     // when the rules first made the Decision
-	Decision string        `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
-	Rule     int           `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
-	Doubts   []string      `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
-	InNoView string        `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
-	Denied   []view.Denial `json:"denied,omitempty"`   // objects that are not allowed to use the name
-	Dropped  []claim.Ref   `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
-	RuleText string        `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
-	Claims   []claim.Ref   `json:"claims,omitempty"`   // the objects that request the name
-	Records  []Record      `json:"records,omitempty"`  // the existing records, without ownership records
-	Parts    []Part        `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
-	Owner    string        `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
-	Object   string        `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
-	History  []Change      `json:"history,omitempty"`  // recent changes, the latest first
-	Answers  []Answer      `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
+	View     string           `json:"view"`
+	Host     string           `json:"host"`
+	Zone     string           `json:"zone"`
+	State    State            `json:"state"`
+	Why      string           `json:"why,omitempty"`
+	Since    time.Time        `json:"since,omitzero"`     // when the rules first made the Decision
+	Decision string           `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
+	Rule     int              `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
+	Doubts   []string         `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
+	InNoView string           `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
+	Denied   []view.Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
+	Dropped  []claim.Ref      `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
+	RuleText string           `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
+	Claims   []claim.Ref      `json:"claims,omitempty"`   // the objects that request the name
+	Records  []Record         `json:"records,omitempty"`  // the existing records, without ownership records
+	Parts    []Part           `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
+	Owner    string           `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
+	Object   string           `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
+	History  []history.Change `json:"history,omitempty"`  // recent changes, the latest first
+	Answers  []Answer         `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
 
 	Situation Situation `json:"situation,omitempty"`
 	Until     time.Time `json:"until,omitzero"` // the end of the situation Delayed
@@ -165,18 +166,6 @@ func (r Record) Compare(other Record) int {
 	return cmp.Or(strings.Compare(r.Type, other.Type), strings.Compare(r.SetID, other.SetID))
 }
 
-// Change is a change that was made to a name.
-type Change struct {
-	Time  time.Time `json:"time"`
-	Op    string    `json:"op"` // "create", "update" or "delete"
-	Type  string    `json:"type"`
-	SetID string    `json:"setID,omitempty"`
-	Old   []string  `json:"old,omitempty"`
-	New   []string  `json:"new,omitempty"`
-	By    string    `json:"by,omitempty"` // the owner ID of external-dns
-	Why   string    `json:"why,omitempty"`
-}
-
 // ownerOfName returns the owner of a name's records. If they have several, it prefers ours.
 func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner) {
 	for _, e := range existing {
@@ -205,10 +194,7 @@ func (k *knowledge) name(at zones.ViewZone, host string) Name {
 	existing := k.existingRecords(v, host)
 	claims := k.claims(host)
 	_, isInUse := k.Zoning.ZoneOf(v, host)
-	n := Name{View: v.Name, Host: host, Zone: at.Zone, RecordsUnknown: !isInUse || k.Snapshot == nil}
-	for _, c := range k.HistoryOf(v.Name, host) {
-		n.History = append(n.History, Change(c))
-	}
+	n := Name{View: v.Name, Host: host, Zone: at.Zone, RecordsUnknown: !isInUse || k.Snapshot == nil, History: k.HistoryOf(v.Name, host)}
 
 	n.State, n.Why = k.state(at, host, len(existing) > 0)
 	n.Situation, n.Until = k.situation(at, host, n.State)

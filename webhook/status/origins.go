@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/view/history"
 	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
@@ -74,12 +75,12 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 
 // undoneEdits describes the last change of a name, if it has restored the values of the one before. A mere repetition of that change
 // does not count: both the webhook and external-dns can write a new address.
-func (k *knowledge) undoneEdits(history []Change) []string {
-	if len(history) == 0 || len(history[0].New) == 0 { // the latest change is first, and a deletion has no new values
+func (k *knowledge) undoneEdits(changes []history.Change) []string {
+	if len(changes) == 0 || len(changes[0].New) == 0 { // the latest change is first, and a deletion has no new values
 		return nil
 	}
-	last, earlier := history[0], history[1:]
-	i := slices.IndexFunc(earlier, func(c Change) bool { return c.Type == last.Type && c.SetID == last.SetID })
+	last, earlier := changes[0], changes[1:]
+	i := slices.IndexFunc(earlier, func(c history.Change) bool { return c.Type == last.Type && c.SetID == last.SetID })
 	if i < 0 || !slices.Equal(earlier[i].New, last.New) {
 		return nil
 	}

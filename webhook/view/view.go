@@ -11,8 +11,6 @@ import (
 	"log/slog"
 	"time"
 
-	"sigs.k8s.io/external-dns/endpoint"
-
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -24,20 +22,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// View is one audience with its zones and their DNS service, like a view in BIND.
-type View struct {
-	Name        string
-	Zones       []string // canonical names
-	Backend     backend.Backend
-	BackendName string        // the kind of backend, such as "rfc2136", for metrics and messages
-	TTL         time.Duration // the TTL of records that specify no TTL; 0 means the backend's default
-
-	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
-	Local bool                   // each replica has its own copy of the zones, and writes it also on standby
-}
-
-// String is the view's name and zones, for messages.
-func (v *View) String() string { return (*zones.View)(v).String() }
+// View is an element of Config.Views.
+type View = zones.View
 
 // Claims is the index of the objects that request host names. claim/watch reads them from the API server.
 type Claims interface {
@@ -188,7 +174,7 @@ func New(c Config) (*Provider, error) {
 func viewsOf(c *Config) (zones.Views, error) {
 	views := zones.Views{ByName: map[string]*zones.View{}}
 	for i := range c.Views {
-		v := (*zones.View)(&c.Views[i])
+		v := &c.Views[i]
 		lacksZones := len(v.Zones) == 0 && c.Found == nil
 		if v.Backend == nil || lacksZones {
 			return zones.Views{}, fmt.Errorf("view %q: a backend and at least one zone are needed", v.Name)

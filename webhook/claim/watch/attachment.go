@@ -20,24 +20,15 @@ const (
 	noMismatch
 )
 
-// Attachment describes how a host of a Route or VirtualService is attached to the Gateways that the object names.
-type Attachment struct {
-	Named    []claim.Gateway // the Gateways that a Route names, even if they do not exist
-	Mesh     bool            // the object names no Gateway, so it is only for clients in the cluster
-	Rejected string          // why Gateways do not serve the host
-	// ListenerSet is NAMESPACE/NAME of a ListenerSet, if only ListenerSets serve the host.
-	ListenerSet string
-}
-
 // Attachment returns the Attachment of a host. It is the zero value for other kinds of objects.
-func (w *Watcher) Attachment(ref claim.Ref, host string) Attachment {
+func (w *Watcher) Attachment(ref claim.Ref, host string) claim.Attachment {
 	if found := w.lookupsOf([]claim.Ref{ref}); len(found) > 0 {
 		return w.store.attachment(found[0], host)
 	}
-	return Attachment{}
+	return claim.Attachment{}
 }
 
-func (s *store) attachment(object lookup, host string) Attachment {
+func (s *store) attachment(object lookup, host string) claim.Attachment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch o := s.objects[object.id][object.key].(type) {
@@ -46,11 +37,11 @@ func (s *store) attachment(object lookup, host string) Attachment {
 	case *virtualService:
 		return o.attachment(s, host)
 	}
-	return Attachment{}
+	return claim.Attachment{}
 }
 
-func (r *route) attachment(s *store, host string) Attachment {
-	out := Attachment{Mesh: len(r.parents) == 0}
+func (r *route) attachment(s *store, host string) claim.Attachment {
+	out := claim.Attachment{Mesh: len(r.parents) == 0}
 	var reasons []string
 	isServedByGateway := false
 	for _, p := range r.parents {
@@ -125,7 +116,7 @@ func (r *route) rejection(s *store, p parent, found *parentObject) string {
 	return "only has listeners for " + strings.Join(hostnames, ", ")
 }
 
-func (v *virtualService) attachment(s *store, host string) Attachment {
+func (v *virtualService) attachment(s *store, host string) claim.Attachment {
 	var reasons []string
 	for _, k := range v.gateways {
 		if g, exists := s.objects[istioGateways][k].(*istioGateway); !exists {
@@ -135,5 +126,5 @@ func (v *virtualService) attachment(s *store, host string) Attachment {
 		}
 	}
 	hasTargetAnnotation := v.base.Targets != nil // publishes the hosts even without a Gateway
-	return Attachment{Mesh: len(v.gateways) == 0 && !hasTargetAnnotation, Rejected: strings.Join(reasons, "; ")}
+	return claim.Attachment{Mesh: len(v.gateways) == 0 && !hasTargetAnnotation, Rejected: strings.Join(reasons, "; ")}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/history"
 )
 
 // Source is a page.Source with fixed data.
@@ -182,7 +183,7 @@ func Site(now time.Time) *Source {
 					{Server: "192.0.2.53:53", Records: a(firewall)},
 					{Server: "192.0.2.54:53", Problem: "connect to 192.0.2.54:53: connection refused"},
 				},
-				History: []status.Change{
+				History: []history.Change{
 					change(ago(19*time.Minute), "update", []string{"203.0.113.9"}, []string{firewall}, rewrite),
 					change(ago(26*time.Hour), "create", nil, []string{"203.0.113.9"}, rewrite),
 				},
@@ -202,6 +203,6 @@ func Site(now time.Time) *Source {
 	}
 }
 
-func change(at time.Time, op string, old, now []string, why string) status.Change {
-	return status.Change{Time: at, Op: op, Type: "A", Old: old, New: now, Why: why, By: "spoke-1"}
+func change(at time.Time, op string, old, now []string, why string) history.Change {
+	return history.Change{Time: at, Op: op, Type: "A", Old: old, New: now, Why: why, By: "spoke-1"}
 }

@@ -17,16 +17,8 @@ type Installation struct {
 	Keys
 	Flags             Flags // nil if they are unknown
 	ReadsListenerSets bool
-	Attachment        func(route claim.Ref, host string) Attachment // nil if the Gateways are unknown
-	IngressClasses    func() []string                               // nil if they are unknown
-}
-
-// Attachment has the fields of watch.Attachment, because package view must not depend on how objects are read.
-type Attachment struct {
-	Named       []claim.Gateway
-	Mesh        bool
-	Rejected    string
-	ListenerSet string
+	Attachment        func(route claim.Ref, host string) claim.Attachment // nil if the Gateways are unknown
+	IngressClasses    func() []string                                     // nil if they are unknown
 }
 
 // Flags is what the flags of external-dns select. A running webhook only knows them from the chart.
@@ -122,7 +114,7 @@ func requests(c *claim.Claim, host string) bool {
 
 // whyNotPublished returns the first cause. An exclusion comes first, because nothing needs to be corrected in an excluded object.
 func (e *Examiner) whyNotPublished(c *claim.Claim, host string, evidence Evidence) (Kind, string) {
-	var attachment Attachment
+	var attachment claim.Attachment
 	isGatewayUnreadable := c.Unknown != "" && !c.Unconfirmed
 	knowsGateways := e.installation.Attachment != nil && !isGatewayUnreadable
 	if knowsGateways {
@@ -143,7 +135,7 @@ func (e *Examiner) whyNotPublished(c *claim.Claim, host string, evidence Evidenc
 }
 
 // obstacle returns what keeps external-dns from publishing one of the Hosts of an object that it reads.
-func (e *Examiner) obstacle(c *claim.Claim, host string, attachment Attachment, evidence Evidence) (Kind, string) {
+func (e *Examiner) obstacle(c *claim.Claim, host string, attachment claim.Attachment, evidence Evidence) (Kind, string) {
 	if why := e.missingClass(c); why != "" {
 		return NoClass, why
 	}

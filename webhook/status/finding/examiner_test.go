@@ -26,7 +26,7 @@ func (f fakeFlags) UnmanagedTypes(*claim.Claim, string) []string { return f.Unma
 // situation is an object with its surroundings.
 type situation struct {
 	*claim.Claim
-	Attachment
+	claim.Attachment
 	fakeFlags
 	Filters policy.Filters
 }
@@ -44,7 +44,7 @@ func situationOf(t *testing.T, fields string) (*Examiner, *claim.Claim) {
 	}
 	return NewExaminer(Installation{
 		Keys:           keys(),
-		Attachment:     func(claim.Ref, string) Attachment { return s.Attachment },
+		Attachment:     func(claim.Ref, string) claim.Attachment { return s.Attachment },
 		IngressClasses: func() []string { return []string{"nginx"} },
 	}, rules, s.fakeFlags, nil), s.Claim
 }

@@ -12,7 +12,7 @@ const (
 )
 
 // exclusion returns why external-dns is not meant to publish a host of an object.
-func (e *Examiner) exclusion(c *claim.Claim, host string, attachment Attachment, evidence Evidence) (Kind, string) {
+func (e *Examiner) exclusion(c *claim.Claim, host string, attachment claim.Attachment, evidence Evidence) (Kind, string) {
 	if !c.Names(host) { // no Gateway serves the host, so the filters for Gateways apply to those that the route refers to
 		named := *c
 		named.HostGateways = map[string][]claim.Gateway{host: attachment.Named}

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// View is one audience with its zones and DNS service.
+// View is one audience with its zones and their DNS service, like a view in BIND.
 type View struct {
 	Name        string
 	Zones       []string // canonical names
