@@ -6,12 +6,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/history"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Text writes the state of the name for a terminal. The first line is the answer, and the next is what to do.
@@ -35,7 +35,7 @@ func (e Explanation) Text(w io.Writer) error {
 		b.WriteString("  " + cachedReason + Plain(e.Cached) + "\n")
 	}
 	if !e.Asked.IsZero() {
-		b.WriteString("  as requested by external-dns at " + stamp(e.Asked) + "\n")
+		b.WriteString("  as requested by external-dns at " + zones.Stamp(e.Asked) + "\n")
 	}
 	for _, n := range e.Views {
 		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", Plain(n.View), Plain(n.Zone), n.State.Text())
@@ -84,7 +84,7 @@ func facts(n status.Name) []fact {
 		objects = append(objects, Kubectl(c))
 	}
 	for _, c := range n.History {
-		changes = append(changes, stamp(c.Time)+" "+changed(c))
+		changes = append(changes, zones.Stamp(c.Time)+" "+changed(c))
 	}
 	return []fact{
 		{"why", why},
@@ -163,7 +163,7 @@ func decisionLines(n status.Name) []string {
 	if n.Decision == "" {
 		return nil
 	}
-	lines := []string{n.Decision + ", since " + stamp(n.Since)}
+	lines := []string{n.Decision + ", since " + zones.Stamp(n.Since)}
 	if n.RuleText != "" {
 		for line := range strings.SplitSeq(n.RuleText, "\n") {
 			lines = append(lines, "  "+line)
@@ -227,8 +227,6 @@ func changed(c history.Change) string {
 	}
 	return s
 }
-
-func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
 // Plain replaces non-printable characters, so that a text cannot contain terminal escape sequences.
 func Plain(s string) string {

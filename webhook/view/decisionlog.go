@@ -120,7 +120,6 @@ type Ruling struct {
 
 	IsFailing    bool // see policy.Detail.Failing
 	IsSuspicious bool // see policy.Detail.Suspicious
-	IsPaused     bool // see policy.Detail.Paused
 	IsLagging    bool // see policy.Detail.IsLagging
 }
 
@@ -233,7 +232,7 @@ func newRuling(d *policy.Decision) *Ruling {
 	r.InNoView = d.Detail.InNoView
 	r.Conflict, r.IsFailing = d.Detail.Conflict, d.Detail.Failing != ""
 	r.Dropped = slices.Clone(d.Detail.Dropped)
-	r.IsSuspicious, r.IsPaused, r.IsLagging = d.Detail.Suspicious, d.Detail.Paused, d.Detail.IsLagging
+	r.IsSuspicious, r.IsLagging = d.Detail.Suspicious, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {
 		r.Denied = append(r.Denied, Denial{refused.Claim.Ref, refused.String()})
 		if refused.Holder != nil {

@@ -11,9 +11,7 @@ import (
 type Owned struct {
 	Record, Text *backend.RRset
 	Owner        string
-	OtherPrefix  bool            // the registry would not find the ownership record
-	Ambiguous    bool            // the ownership record may belong to another record instead
-	Affix        ownername.Affix // the affix in the ownership record's name
+	Ambiguous    bool // the ownership record may belong to another record instead
 }
 
 // Of returns the records that have an ownership record with a record type in its name. It omits ownership records that may be leftovers.
@@ -29,10 +27,7 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 	for text, m := range backend.OwnershipRecords(zone, registry.Format(), ownerOf) {
 		if m.Type != ownername.AnyType && m.Certainty > ownername.Doubtful {
 			id, _ := ownerOf(text)
-			all = append(all, Owned{
-				Record: records[text.DescribedKey(m.Reading)], Text: text, Owner: id,
-				OtherPrefix: m.Form != ownername.AsConfigured, Ambiguous: !m.AllowsDeletion(), Affix: m.Affix,
-			})
+			all = append(all, Owned{Record: records[text.DescribedKey(m.Reading)], Text: text, Owner: id, Ambiguous: !m.AllowsDeletion()})
 		}
 	}
 	return all
