@@ -212,3 +212,13 @@ type Hosting struct {
 	Apex            string   // the service's zone that contains this one; "": it is the same
 	NameServers     []string // in upper or lower case, with or without a trailing dot
 }
+
+// ListAgain lists a zone. A Refresher first reads the records with these keys again, or without keys, the whole zone.
+func ListAgain(ctx context.Context, b Backend, zone string, keys ...Key) ([]RRset, error) {
+	if cache, hasCache := b.(Refresher); hasCache {
+		if err := cache.Refresh(ctx, zone, keys); err != nil {
+			return nil, err
+		}
+	}
+	return b.List(ctx, zone)
+}

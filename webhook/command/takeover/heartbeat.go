@@ -31,7 +31,7 @@ func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 	registry := ownership.New(t.Configuration().ExternalDNS)
 	for view, names := range t.zoneNames {
 		for _, zone := range names {
-			listed, err := listNow(ctx, t.Backend(view), zone)
+			listed, err := backend.ListAgain(ctx, t.Backend(view), zone)
 			if err != nil {
 				return nil, err
 			}
@@ -43,16 +43,6 @@ func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 		}
 	}
 	return all, nil
-}
-
-// listNow lists a zone without the backend's cache.
-func listNow(ctx context.Context, b backend.Backend, zone string) ([]backend.RRset, error) {
-	if cache, hasCache := b.(backend.Refresher); hasCache {
-		if err := cache.Refresh(ctx, zone, nil); err != nil {
-			return nil, err
-		}
-	}
-	return b.List(ctx, zone)
 }
 
 // checkNotRunning returns an error if the other owner has a recent heartbeat in any zone. With isStopped, the user has confirmed that

@@ -44,7 +44,7 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 			return errors.Join(failed...)
 		}
 
-		listed, err := z.listAgain(ctx, b) // a cache may have the new TXT record of a name, but still its old answer
+		listed, err := backend.ListAgain(ctx, b, z.name) // a cache may have the new TXT record of a name, but still its old answer
 		if err != nil {
 			failed = append(failed, errorFor(slices.Concat(queue...), backend.Errors(err)[0]))
 			return errors.Join(failed...)
@@ -65,7 +65,7 @@ func (z *Zone) withCurrentHeartbeats(ctx context.Context, b backend.Backend, uni
 	if !slices.ContainsFunc(units, mayRemoveGone) {
 		return z, nil
 	}
-	listed, err := z.listAgain(ctx, b, z.heartbeatsKey())
+	listed, err := backend.ListAgain(ctx, b, z.name, z.heartbeatsKey())
 	if err != nil {
 		return nil, err
 	}
@@ -99,16 +99,6 @@ func (z *Zone) parseForBatch(listed []backend.RRset, batch [][]backend.Change) *
 }
 
 func hostOfUnit(unit []backend.Change) string { return unit[0].Group() }
-
-// listAgain lists the zone. A cache first reads the records with these keys again, or without keys, the whole zone.
-func (z *Zone) listAgain(ctx context.Context, b backend.Backend, keys ...backend.Key) ([]backend.RRset, error) {
-	if cache, hasCache := b.(backend.Refresher); hasCache {
-		if err := cache.Refresh(ctx, z.name, keys); err != nil {
-			return nil, err
-		}
-	}
-	return b.List(ctx, z.name)
-}
 
 // conflict is a unit (all changes of one host) that failed because the host's records have changed since they were read.
 type conflict struct {
