@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"strings"
 
 	"github.com/spokedns/spokedns/internal/textfile"
 )
@@ -29,4 +30,16 @@ func ReadFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: must be the path of a file, and not its content", fs.ErrNotExist)
 	}
 	return content, err
+}
+
+// Password returns the password of a user, from a file if there is one. Callers read it for each login, so a change needs no restart.
+func Password(user, password, file string) (string, error) {
+	if file == "" {
+		return password, nil
+	}
+	content, err := ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("read the password of user %s: %w", user, err)
+	}
+	return strings.TrimRight(string(content), "\r\n"), nil
 }

@@ -96,3 +96,16 @@ func (e *Errors) CheckTTL(field string, ttl time.Duration) {
 		e.Add(field, ttl, "must be from 1s to 2147483647s, for example 5m")
 	}
 }
+
+// CheckLogin reports if the settings username, password and passwordFile do not fit together.
+func (e *Errors) CheckLogin(username, password, passwordFile string) {
+	hasPassword := password != "" || passwordFile != ""
+	switch {
+	case password != "" && passwordFile != "":
+		e.Add("passwordFile", passwordFile, "set either password or passwordFile, not both")
+	case username == "" && hasPassword:
+		e.Add("username", "", "must be the user of the password")
+	case username != "" && !hasPassword:
+		e.Add("password", "", "set password or passwordFile for user "+username)
+	}
+}

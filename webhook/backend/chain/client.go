@@ -17,6 +17,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
@@ -157,7 +158,7 @@ func (c *client) request(ctx context.Context, what call, body any) (*http.Reques
 		req.Header.Set("Accept", mediaType)
 	}
 	if c.config.Username != "" {
-		password, err := c.config.password()
+		password, err := secret.Password(c.config.Username, c.config.Password, c.config.PasswordFile)
 		if err != nil {
 			return nil, err
 		}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
@@ -52,22 +51,10 @@ func (c Config) Validate() error {
 		errs.Add("url", c.URL, want)
 	}
 	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache})
-	c.validateLogin(&errs)
+	errs.CheckLogin(c.Username, c.Password, c.PasswordFile)
 	c.validateTLS(&errs)
 	c.validateTypes(&errs)
 	return errors.Join(errs...)
-}
-
-func (c Config) validateLogin(errs *setting.Errors) {
-	hasPassword := c.Password != "" || c.PasswordFile != ""
-	switch {
-	case c.Password != "" && c.PasswordFile != "":
-		errs.Add("passwordFile", c.PasswordFile, "set either password or passwordFile, not both")
-	case c.Username == "" && hasPassword:
-		errs.Add("username", "", "must be the user of the password")
-	case c.Username != "" && !hasPassword:
-		errs.Add("password", "", "set password or passwordFile for user "+c.Username)
-	}
 }
 
 func (c Config) validateTLS(errs *setting.Errors) {
@@ -124,18 +111,6 @@ func (c Config) withDefaults() Config {
 	}
 	c.URL = strings.TrimRight(c.URL, "/")
 	return c
-}
-
-// password returns the password. The file is read for every request, so a change needs no restart.
-func (c Config) password() (string, error) {
-	if c.PasswordFile == "" {
-		return c.Password, nil
-	}
-	b, err := secret.ReadFile(c.PasswordFile)
-	if err != nil {
-		return "", fmt.Errorf("read the password of user %s: %w", c.Username, err)
-	}
-	return strings.TrimRight(string(b), "\r\n"), nil
 }
 
 // LearnsZones marks that the zones of a view are optional: by default, they are those of the other webhook's domain filter.

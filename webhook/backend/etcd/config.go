@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend/clienttls"
 )
@@ -43,7 +42,7 @@ func (c Config) Validate() error {
 		errs.Add("prefix", c.Prefix,
 			"must be one segment, for example /skydns, because CoreDNS removes one segment from the keys to get the names")
 	}
-	c.validateLogin(&errs)
+	errs.CheckLogin(c.Username, c.Password, c.PasswordFile)
 	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
 	if c.TLS != (clienttls.Files{}) && len(c.Endpoints) > 0 && strings.HasPrefix(c.Endpoints[0], "http://") {
 		errs.Add("tls", "", "has no effect without https:// endpoints")
@@ -72,18 +71,6 @@ func (c Config) validateEndpoints(errs *setting.Errors) {
 	}
 }
 
-func (c Config) validateLogin(errs *setting.Errors) {
-	hasPassword := c.Password != "" || c.PasswordFile != ""
-	switch {
-	case c.Password != "" && c.PasswordFile != "":
-		errs.Add("passwordFile", c.PasswordFile, "set either password or passwordFile, not both")
-	case c.Username == "" && hasPassword:
-		errs.Add("username", "", "must be the user of the password")
-	case c.Username != "" && !hasPassword:
-		errs.Add("password", "", "set password or passwordFile for user "+c.Username)
-	}
-}
-
 // isEndpoint reports whether a URL has the form http://host:port or https://host:port.
 func isEndpoint(u *url.URL) bool {
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
@@ -107,18 +94,6 @@ func isUnderscoreLabel(label string) bool {
 	}
 	hasOnlyLabelCharacters := strings.Trim(label, labelCharacters) == ""
 	return label[0] == '_' && hasOnlyLabelCharacters
-}
-
-// password returns the password. The file is read for every login, so a change needs no restart.
-func (c Config) password() (string, error) {
-	if c.PasswordFile == "" {
-		return c.Password, nil
-	}
-	b, err := secret.ReadFile(c.PasswordFile)
-	if err != nil {
-		return "", fmt.Errorf("read the password of user %s: %w", c.Username, err)
-	}
-	return strings.TrimRight(string(b), "\r\n"), nil
 }
 
 // tls returns the TLS configuration of a connection, or nil for http endpoints.

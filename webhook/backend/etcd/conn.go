@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/spokedns/spokedns/internal/secret"
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
@@ -81,7 +82,7 @@ func (d *dialer) dial() (*conn, error) {
 	if c := d.current(); c != nil {
 		return c, nil
 	}
-	password, err := d.cfg.password()
+	password, err := secret.Password(d.cfg.Username, d.cfg.Password, d.cfg.PasswordFile)
 	if err != nil {
 		return nil, err
 	}
