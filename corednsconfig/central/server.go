@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/secret"
+	"github.com/spokedns/spokedns/internal/setting"
 )
 
 // Server configures the central CoreDNS. Comments have the default of each field.
@@ -86,7 +87,7 @@ func (s Server) withDefaults() Server {
 func (s Server) Validate() error {
 	s = s.withDefaults()
 	errs := s.validatePorts()
-	if isOnlyOneSet(s.TLS.CertFile, s.TLS.KeyFile) {
+	if setting.IsOnlyOneSet(s.TLS.CertFile, s.TLS.KeyFile) {
 		errs.add("tls.keyFile", s.TLS.KeyFile, "set together with its certificate")
 	}
 	if s.ACMEDomain != "" && !isZone(s.ACMEDomain) {
@@ -257,7 +258,7 @@ func (e Etcd) validateEndpoints() (errs fieldErrors) {
 }
 
 func (e Etcd) validateCertificates() (errs fieldErrors) {
-	if isOnlyOneSet(e.CertFile, e.KeyFile) {
+	if setting.IsOnlyOneSet(e.CertFile, e.KeyFile) {
 		errs.add("etcd.keyFile", e.KeyFile, "set together with its certificate")
 	}
 	if e.CertFile != "" && e.CAFile == "" {
@@ -274,7 +275,7 @@ func (e Etcd) validateCertificates() (errs fieldErrors) {
 
 func (e Etcd) validateCredentials() (errs fieldErrors) {
 	password := secret.Shown("password", e.PasswordEnv) // the field may contain a password by mistake
-	if isOnlyOneSet(e.User, e.PasswordEnv) {
+	if setting.IsOnlyOneSet(e.User, e.PasswordEnv) {
 		errs.add("etcd.passwordEnv", password, "set together with user")
 	}
 	if e.User != "" && !regexp.MustCompile(`^[A-Za-z0-9._@-]+$`).MatchString(e.User) {
@@ -293,13 +294,6 @@ func isEndpoint(u *url.URL, text string) bool {
 	}
 	hasOnlyHostAndPort := u.Port() != "" && u.Host == strings.TrimPrefix(text, u.Scheme+"://")
 	return hasOnlyHostAndPort && isHost(u.Hostname())
-}
-
-func isOnlyOneSet(a, b string) bool {
-	if a == "" {
-		return b != ""
-	}
-	return b == ""
 }
 
 func isHost(host string) bool {

@@ -20,7 +20,7 @@ type customTarget struct {
 func (t *customTarget) serves(zone string) bool { return t.dialect.Cluster.servesZone(zone) }
 
 func (t *customTarget) forwarded() []string {
-	return ourZones(textOf(t.dialect.facts.configMap(t.source.Namespace, t.source.Name), t.source.Key), t.dialect.Cluster.Site)
+	return ourZones(TextOf(t.dialect.facts.configMap(t.source.Namespace, t.source.Name), t.source.Key), t.dialect.Cluster.Site)
 }
 
 func (t *customTarget) rights() []Right {
@@ -30,7 +30,7 @@ func (t *customTarget) rights() []Right {
 func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 	s := &t.dialect.Cluster
 	cm := t.dialect.facts.configMap(t.source.Namespace, t.source.Name)
-	before := textOf(cm, t.source.Key)
+	before := TextOf(cm, t.source.Key)
 	next, err := corefile.Edit(before, want, s.Site)
 	if err != nil {
 		return targetChange{}, inFile(err, t.file)
@@ -46,7 +46,7 @@ func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if cm != nil {
 		change.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
-	if sameText(next, before) {
+	if SameText(next, before) {
 		return change, nil
 	}
 

@@ -19,8 +19,8 @@ func (s Source) ref() Ref {
 // String returns, for example, "ConfigMap kube-system/coredns key Corefile".
 func (s Source) String() string { return s.ref().String() + " key " + s.Key }
 
-// textOf returns the text under a key of a ConfigMap, or nil.
-func textOf(cm *corev1.ConfigMap, key string) []byte {
+// TextOf returns the text under a key of a ConfigMap, or nil.
+func TextOf(cm *corev1.ConfigMap, key string) []byte {
 	if cm == nil {
 		return nil
 	}
@@ -30,8 +30,8 @@ func textOf(cm *corev1.ConfigMap, key string) []byte {
 	return nil
 }
 
-// sameText compares two results of textOf. A missing text differs from an empty one.
-func sameText(a, b []byte) bool {
+// SameText compares two results of TextOf. A missing text differs from an empty one.
+func SameText(a, b []byte) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil
 	}

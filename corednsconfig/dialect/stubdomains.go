@@ -47,7 +47,7 @@ func (t *stubTarget) rights() []Right {
 }
 
 func (t *stubTarget) serves(zone string) bool {
-	m, err := parseStubs(textOf(t.configMap(), t.source.Key))
+	m, err := parseStubs(TextOf(t.configMap(), t.source.Key))
 	_, ok := m.find(zone)
 	return ok && err == nil
 }
@@ -75,7 +75,7 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if err != nil {
 		return change, inFile(err, t.source.ref().String()+" annotation "+stubAnnotation)
 	}
-	before := textOf(cm, t.source.Key)
+	before := TextOf(cm, t.source.Key)
 	if cm != nil {
 		change.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
@@ -293,7 +293,7 @@ func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, managed managed
 	}
 
 	e.ResourceVersion = cm.ResourceVersion
-	if sameText(e.Before, e.After) && cm.Annotations[stubAnnotation] == annotation {
+	if SameText(e.Before, e.After) && cm.Annotations[stubAnnotation] == annotation {
 		return nil
 	}
 	if e.After == nil && onlyOurKey(cm) {

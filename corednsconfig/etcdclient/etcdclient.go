@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/spokedns/spokedns/internal/secret"
+	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/internal/textfile"
 )
 
@@ -42,20 +43,13 @@ func (o Options) Validate() error {
 	if len(o.Endpoints) == 0 {
 		wrong("endpoints", "", "at least one URL, for example https://etcd.internal:2379")
 	}
-	if isOnlyOneSet(o.Username, o.PasswordFile) {
+	if setting.IsOnlyOneSet(o.Username, o.PasswordFile) {
 		wrong("password-file", o.PasswordFile, "set together with user")
 	}
-	if isOnlyOneSet(o.CertFile, o.KeyFile) {
+	if setting.IsOnlyOneSet(o.CertFile, o.KeyFile) {
 		wrong("tls-key-file", o.KeyFile, "set together with its certificate")
 	}
 	return errors.Join(errs...)
-}
-
-func isOnlyOneSet(a, b string) bool {
-	if a == "" {
-		return b != ""
-	}
-	return b == ""
 }
 
 // Servers returns the endpoints for messages, without credentials.

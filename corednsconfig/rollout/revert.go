@@ -106,7 +106,7 @@ func stillWritten(ctx context.Context, a *access, entries []entry) bool {
 		if err := a.Get(ctx, name, &cm); err != nil && !apierrors.IsNotFound(err) {
 			continue // an unreadable object is not a revert
 		}
-		if !sameText(textOf(cm, e.Key), e.After) {
+		if !dialect.SameText(dialect.TextOf(&cm, e.Key), e.After) {
 			return false
 		}
 	}

@@ -192,11 +192,11 @@ func restoreExactly(ctx context.Context, a *access, e entry) (bool, error) {
 		return false, fmt.Errorf("cluster %s: %s: %w", a.name, e.Object, err)
 	}
 
-	current := textOf(cm, e.Key)
+	current := dialect.TextOf(&cm, e.Key)
 	switch {
-	case e.Before != nil && sameText(current, e.Before): // already restored
+	case e.Before != nil && dialect.SameText(current, e.Before): // already restored
 		return true, nil
-	case !sameText(current, e.After): // edited by another program
+	case !dialect.SameText(current, e.After): // edited by another program
 		return false, nil
 	case e.Before == nil: // we have added the key
 		delete(cm.Data, e.Key)

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -86,14 +85,6 @@ func (e entry) configMap() (client.ObjectKey, bool) {
 	return client.ObjectKey{Namespace: namespace, Name: name}, ok
 }
 
-// textOf returns a text of a ConfigMap, or nil.
-func textOf(cm corev1.ConfigMap, key string) []byte {
-	if text, ok := cm.Data[key]; ok {
-		return []byte(text)
-	}
-	return nil
-}
-
 // rejectedWish is a configuration that is not tried again until its forwarding rules or Wish.Attempt change.
 type rejectedWish struct {
 	Wish    []corefile.Forward `json:"wish,omitempty"`
@@ -142,7 +133,7 @@ func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, 
 	for _, edit := range edits {
 		e := s.findOrAddEntry(edit)
 		// A rollback restores e.Before, so that must not become our own text from the interrupted write.
-		replacesOwnText := repeatsInterruptedWrite && sameText(e.After, edit.Before)
+		replacesOwnText := repeatsInterruptedWrite && dialect.SameText(e.After, edit.Before)
 		if !replacesOwnText {
 			e.Before = edit.Before
 		}
@@ -203,12 +194,12 @@ func (s *state) hasUnverifiedWrite(edits []dialect.Edit) bool {
 		return false
 	}
 	for _, e := range s.Entries {
-		if sameText(e.Before, e.After) {
+		if dialect.SameText(e.Before, e.After) {
 			continue // the write did not change this text
 		}
 		i := slices.IndexFunc(edits, e.isFor)
 		needsNoEdit := i < 0 // the cluster already has the desired text
-		stillHasOurText := needsNoEdit || sameText(edits[i].Before, e.After)
+		stillHasOurText := needsNoEdit || dialect.SameText(edits[i].Before, e.After)
 		if stillHasOurText {
 			return true
 		}
@@ -220,7 +211,7 @@ func (s *state) hasUnverifiedWrite(edits []dialect.Edit) bool {
 func (s *state) reverted(edits []dialect.Edit) bool {
 	return slices.ContainsFunc(s.Entries, func(e entry) bool {
 		i := slices.IndexFunc(edits, e.isFor)
-		return i >= 0 && !sameText(e.After, edits[i].Before)
+		return i >= 0 && !dialect.SameText(e.After, edits[i].Before)
 	})
 }
 
@@ -338,12 +329,4 @@ func normalized(forwards []corefile.Forward) []string {
 	}
 	slices.Sort(all)
 	return all
-}
-
-// sameText compares two texts. A missing text differs from an empty one.
-func sameText(a, b []byte) bool {
-	if a == nil || b == nil {
-		return a == nil && b == nil
-	}
-	return bytes.Equal(a, b)
 }

@@ -109,3 +109,11 @@ func (e *Errors) CheckLogin(username, password, passwordFile string) {
 		e.Add("password", "", "set password or passwordFile for user "+username)
 	}
 }
+
+// IsOnlyOneSet reports whether one of two settings that belong together is missing.
+func IsOnlyOneSet(a, b string) bool {
+	if a == "" {
+		return b != ""
+	}
+	return b == ""
+}

@@ -194,20 +194,13 @@ func (s Server) validate() error {
 	default:
 		errs = append(errs, checkListen("pagesListen", s.PagesListen))
 	}
-	if isOnlyOneSet(s.TLS.CertFile, s.TLS.KeyFile) {
+	if setting.IsOnlyOneSet(s.TLS.CertFile, s.TLS.KeyFile) {
 		errs.Add("tls", "", "certFile and keyFile come together; give both or none")
 	}
-	if isOnlyOneSet(s.BasicAuth.Username, s.BasicAuth.PasswordFile) {
+	if setting.IsOnlyOneSet(s.BasicAuth.Username, s.BasicAuth.PasswordFile) {
 		errs.Add("basicAuth", "", "username and passwordFile come together; give both or none")
 	}
 	return errors.Join(errs...)
-}
-
-func isOnlyOneSet(a, b string) bool {
-	if a == "" {
-		return b != ""
-	}
-	return b == ""
 }
 
 func checkListen(field, address string) error {
