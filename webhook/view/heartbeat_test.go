@@ -66,7 +66,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		runSpokes(time.Minute, third)
 		check(t, "silent names after a day", silent(), "2")
 
-		third.expectNote("silent for a day: spoke-1")
+		third.expectNote(`owner "spoke-1" still has names, but has been silent for a day`)
 		runSpokes(time.Minute, first, third)
 		check(t, "silent names after the return", silent(), "0")
 	})
