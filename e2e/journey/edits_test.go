@@ -58,7 +58,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	s.apply(shop)
 	s.logged(s.webhook.Part, "shop", "is paused")
 	s.nsupdate("A", "shop", "203.0.113.99")
-	s.wantFromDoctor("WARN", "ingress/"+s.ns+"/shop are paused")
+	s.wantFromDoctor("WARN", "ingress/"+s.ns+"/shop is paused")
 	s.apply(ingress{name: "later", class: "public", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
 	dns.answersNow("shop", "A", hub4, "203.0.113.99")

@@ -113,6 +113,9 @@ func (k *Knowledge) WhyFiltered(host string) string {
 // RulesWithFacts returns the rules with the facts that a synchronization would have. Only one goroutine may use the result.
 func (k *Knowledge) RulesWithFacts() policy.Parts { return k.Rules.InParts(k.ruleFacts()) }
 
+// DanglingEdits returns the edits that a synchronization would find dangling now.
+func (k *Knowledge) DanglingEdits() []ruleedit.Dangling { return k.ruleFacts().Dangling }
+
 // verdictsByHost returns the pending deletion of each name, and its other ones. An address or CNAME takes precedence over other types.
 func (r *Reasons) verdictsByHost(pending []deletion.Verdict) (verdicts map[uint64]deletion.Verdict, others map[uint64][]deletion.Verdict) {
 	verdicts, others = map[uint64]deletion.Verdict{}, map[uint64][]deletion.Verdict{}

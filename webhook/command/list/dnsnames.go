@@ -2,7 +2,6 @@ package list
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -35,9 +34,10 @@ func (w *webhooks) rowsOrDNSNames(stderr io.Writer) source {
 			all, err = readDNSNames(ctx, api, wanted)
 		}
 		if err != nil {
-			return all, errors.Join(denial, err)
+			return all, fmt.Errorf("you may not ask the webhook, and cannot %w", err)
 		}
-		fmt.Fprintln(stderr, "You may not ask the webhook, so these are the last states that it has written to DNSNames.")
+		fmt.Fprintln(stderr, "You may not ask the webhook, so these are the last states that it has written to DNSNames. "+
+			"New names can be missing.")
 		return all, nil
 	}
 }

@@ -72,7 +72,7 @@ func ask(ctx context.Context, webhook pod.Webhook, wanted selection) (rows page.
 		return body.Bytes(), err
 	}})
 	if err != nil {
-		return rows, err
+		return rows, flagError{err}
 	}
 	if err := json.Unmarshal(body, &rows); err != nil {
 		return page.Rows{}, fmt.Errorf("the response is incomplete, or not from a webhook: %w", err)
@@ -82,6 +82,14 @@ func ask(ctx context.Context, webhook pod.Webhook, wanted selection) (rows page.
 	}
 	return rows, nil
 }
+
+// flagError is an error of package pod, whose advice names the flag with which all other commands select the webhook.
+type flagError struct{ error }
+
+func (e flagError) Error() string {
+	return strings.ReplaceAll(e.error.Error(), "--namespace ", "--webhook-namespace ")
+}
+func (e flagError) Unwrap() error { return e.error }
 
 // relay copies the response of the webhook, without keeping it: in its pod, this process shares the webhook's memory limit.
 func (w *webhooks) relay(ctx context.Context, wanted selection, to io.Writer) error {

@@ -4,6 +4,7 @@ package externaldns
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -69,11 +70,13 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 	}
 
 	informerError := informerErrors()
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	stopWatching := whenForbidden(informerError, cancel) // a source would wait for a minute
 	defer stopWatching()
 	if err := e.startSources(ctx, cluster); err != nil {
-		if why := informerError.Load(); why != "" {
+		if cause := context.Cause(ctx); errors.Is(cause, errForbidden) {
+			err = cause
+		} else if why := informerError.Load(); why != "" {
 			err = fmt.Errorf("%w: %s", err, why)
 		}
 		return nil, fmt.Errorf("sources of external-dns: %w", err)

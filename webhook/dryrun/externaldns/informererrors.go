@@ -2,6 +2,9 @@ package externaldns
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -34,14 +37,17 @@ func informerErrors() (last *atomic.Value) {
 	return log.last
 }
 
-// whenForbidden calls do once the last error says that an informer may not list its objects. It watches until stop is called.
-func whenForbidden(last *atomic.Value, do func()) (stop func()) {
+var errForbidden = errors.New("a permission is missing")
+
+// whenForbidden calls cancel once the last error says that an informer may not list its objects. It watches until stop is called.
+func whenForbidden(last *atomic.Value, cancel context.CancelCauseFunc) (stop func()) {
 	const interval = 50 * time.Millisecond
+	forbidden := regexp.MustCompile(`failed to list \S+ (.* is forbidden: .*?[^\\])" "`)
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		for sleep.For(ctx, interval) == nil {
-			if why, _ := last.Load().(string); strings.Contains(why, "failed to list") && strings.Contains(why, " is forbidden") {
-				do()
+			if m := forbidden.FindStringSubmatch(fmt.Sprint(last.Load())); m != nil {
+				cancel(fmt.Errorf("%w: %s", errForbidden, strings.ReplaceAll(m[1], `\"`, `"`)))
 			}
 		}
 	}()

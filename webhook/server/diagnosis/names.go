@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
@@ -123,7 +124,11 @@ func (s *State) mistakesIn(row status.Row, cause finding.Finding) (why string) {
 	if s.Facts == nil || s.Facts.ByRef(row.Object) == nil || cause.Kind.IsExclusion() {
 		return ""
 	}
-	for _, f := range append(s.Examiner.Remarks(s.Facts.ByRef(row.Object)), cause) {
+	c := s.Facts.ByRef(row.Object)
+	if policy.IsPaused(c) {
+		why = c.String() + " is paused by its annotation " + s.Rules.AnnotationKey("webhook-pause")
+	}
+	for _, f := range append(s.Examiner.Remarks(c), cause) {
 		if !f.Kind.IsExclusion() {
 			why = view.JoinReasons(why, f.Reason)
 		}

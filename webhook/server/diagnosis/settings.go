@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -45,8 +46,17 @@ func (s *State) checkSettings() []Result {
 	for _, unused := range rules.UnusedTargets(s.Facts) {
 		l.add(Warning, "target", unused.Error(), DoubtFix)
 	}
+	dangling := s.DanglingEdits()
+	for _, edit := range dangling {
+		if !s.mentions(edit.Problem()) { // it only becomes a problem with a synchronization
+			l.add(Failed, "rules", edit.Effect(), edit.Remedy())
+		}
+	}
 	for _, value := range rules.Misspelled(s.Facts) {
-		if !s.mentions(value.Problem()) {
+		isReported := func(edit ruleedit.Dangling) bool {
+			return edit.Rule.Path == value.Rule.Path && edit.Condition == value.Condition
+		}
+		if !slices.ContainsFunc(dangling, isReported) {
 			l.add(Warning, "rules", value.Problem(), "correct the rule or the objects, unless the value is meant for objects that do not exist yet")
 		}
 	}
