@@ -37,8 +37,9 @@ func (s *Server) writeDNSNames(ctx context.Context, api dnsnames.API) {
 	for decidedAt := time.Now(); sleep.For(ctx, eventInterval) == nil && s.leadership.mayWrite(); {
 		p := s.Judge()
 		inputs := s.surveyInputsOf(p)
-		// Most states are unknown after a start or a reload, until external-dns has synchronized. The stored ones are probably still true.
-		if inputs.provider == last.provider || p.Knowledge().HasSynchronized() {
+		// Most states are unknown after a start or a reload, until external-dns has synchronized. The stored ones are probably still true,
+		// unless a problem has stopped the webhook.
+		if inputs.provider == last.provider || inputs.isStopped || p.Knowledge().IsConclusive() {
 			decidedAt = time.Now()
 		} else if time.Since(decidedAt) < report.Long.Duration() {
 			continue

@@ -61,7 +61,7 @@ func (s *Server) objectProblems() (all []problem.Problem) {
 			s.readResources.Store(status.Resource, nil)
 		case status.State == watch.Unreachable:
 			message := "nothing is changed, because the API server cannot be read: " + status.Reason
-			return []problem.Problem{{Kind: problem.ObjectsUnreadable, Message: message}}
+			return []problem.Problem{{Kind: problem.ObjectsUnreadable, Message: message, Fix: "check the API server, and the credentials for it"}}
 		case status.State == watch.Forbidden && (wasRead || isSource):
 			all = append(all, problem.Problem{
 				Kind:    problem.ObjectsUnreadable,

@@ -85,6 +85,12 @@ func (p *Provider) CompleteUpTo() time.Time { return p.synchronization.CompleteU
 // HasSynchronized reports whether external-dns has synchronized since the webhook started.
 func (k *Knowledge) HasSynchronized() bool { return k.Decisions != nil }
 
+// IsConclusive reports whether the states of all names are known. Only a second synchronization shows which differences external-dns
+// ignores.
+func (k *Knowledge) IsConclusive() bool {
+	return k.HasSynchronized() && len(k.differingHosts) <= len(k.WhyNotUpdated)
+}
+
 // IsSuspicious reports whether a name awaits a confirmation. key is its Reasons.HostHash.
 func (k *Knowledge) IsSuspicious(key uint64) bool {
 	d, isDecided := k.Decisions[key]

@@ -144,7 +144,10 @@ func (d *doctor) check(ctx context.Context) *report {
 	judged := d.awaitLeader(ctx, nil)
 	isRunning := judged.IsComplete
 	if !isRunning {
-		judged.Checks = append(judged.Checks, d.simulate(ctx, !all.hasFailed())...)
+		isKnown := func(c result) bool {
+			return c.Problem != "" && slices.ContainsFunc(judged.Checks, func(reported result) bool { return reported.Problem == c.Problem })
+		}
+		judged.Checks = append(judged.Checks, slices.DeleteFunc(d.simulate(ctx, !all.hasFailed()), isKnown)...)
 	}
 
 	var parts []*report // one for each view and zone, so that parallel checks have a fixed order

@@ -3,6 +3,7 @@ package list
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,8 @@ func (c columns) cells(i *item, now time.Time) []string {
 	if !i.Since.IsZero() {
 		age = duration.HumanDuration(max(now.Sub(i.Since), 0))
 	}
-	if !c.isWide {
+	isSuspicious := func(v status.RowView) bool { return v.Situation == status.Suspicious } // its first sentence only has the cause
+	if !c.isWide && !slices.ContainsFunc(i.Views, isSuspicious) {
 		why, _ = page.CutAdvice(why)
 	}
 	answer := func(view string) string { return c.answer(i.In(view)) }

@@ -78,7 +78,7 @@ func ask(ctx context.Context, webhook pod.Webhook, wanted selection) (rows page.
 		return page.Rows{}, fmt.Errorf("the response is incomplete, or not from a webhook: %w", err)
 	}
 	if rows.Standby != "" { // it would show all names as pending
-		return page.Rows{}, errors.New("the leader does not respond, and only it knows the states: " + rows.Standby)
+		return page.Rows{}, errors.New("no leader responds, and only it knows the states (" + rows.Standby + "). `spokedns doctor` has the cause")
 	}
 	return rows, nil
 }

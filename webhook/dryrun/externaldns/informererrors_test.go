@@ -2,6 +2,7 @@ package externaldns_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -32,5 +33,20 @@ func TestErrorOfAPIServerIsReturned(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
+	}
+}
+
+func TestAMissingPermissionEndsTheStart(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, `{"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 403, "message": "ingresses is forbidden: \"a\""}`)
+	}))
+	defer api.Close()
+	const latestRelease = ""
+	flags := []string{"--provider=webhook", "--source=ingress", "--policy=sync"}
+	_, err := externaldns.New(t.Context(), flags, latestRelease, &rest.Config{Host: api.URL}, nil)
+	if err == nil || !strings.HasSuffix(err.Error(), `a permission is missing: ingresses is forbidden: "a"`) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -153,6 +153,13 @@ func TestEachCauseHasOneLine(t *testing.T) {
 				"warn names[NamesWait]: 2 names, such as a.org: held: ingress/shop/a is paused",
 			},
 		},
+		"an outage hides no other cause": {
+			func(w *webhook) {
+				w.addProblem(denied)
+				w.addName("a.org", status.LeftAlone, report.Pending, "it has no owner")
+			},
+			[]string{"fail zone[Denied Errors]: 401. Fix", "warn names[]: a.org of ingress/shop/a: not owned"},
+		},
 		"all names have another owner": {
 			func(w *webhook) {
 				const why = "ownership record %s names owner b. Compare both"

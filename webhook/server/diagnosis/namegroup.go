@@ -43,9 +43,11 @@ func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool 
 		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
 		status.LeftAlone: report.LeftAlone,
 	}
-	// A name without an object has no Event, and the most important Event can be about another view than the state.
+	// A name without an object has no Event, and the most important Event can be about another view than the state. A problem is not the
+	// cause if the state has another one.
+	kind, ofName := p.Kind.Definition(), cmp.Or(ofState[g.example.State], g.example.Reason)
 	isReason := func(reason string) bool {
-		return reason == string(g.example.Reason) || reason == string(ofState[g.example.State])
+		return reason == string(ofName) || kind.IsSummary && reason == string(g.example.Reason)
 	}
 	isHere := func(p problem.Problem) bool {
 		in := g.example.In(p.View)
@@ -54,7 +56,7 @@ func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool 
 	stopsHere := func(p problem.Problem) bool { return p.Kind.StopsChanges() && isHere(p) }
 	// One zone can stop the synchronization of all.
 	isReached := isHere(p) || g.example.State == status.Waiting && p.Kind.StopsChanges() && !slices.ContainsFunc(all, stopsHere)
-	return g.Fix == "" && isReached && slices.ContainsFunc(p.Kind.Definition().Names, isReason) && strings.Contains(g.why, p.Cause)
+	return g.Fix == "" && isReached && slices.ContainsFunc(kind.Names, isReason) && strings.Contains(g.why, p.Cause)
 }
 
 // line returns the result with its message and its fix.

@@ -81,6 +81,8 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 	switch {
 	case row.IsFormer && s.RunsOnCopies: // the real external-dns may read objects that the simulated one does not
 		return nil
+	case row.State == status.Waiting && row.Object.Kind == "" && hasRecords(row): // it is probably unmanaged
+		return nil
 	case row.State == status.Outside && cause.Kind == finding.Mistake:
 		g.why = cause.Reason
 	case row.State == status.Outside && (!row.IsProblem || row.Reason == report.OutsideZones && strings.Contains(row.Host, ".")):
@@ -107,13 +109,17 @@ func (s *State) groupOf(row status.Row) *nameGroup {
 	return g
 }
 
+func hasRecords(row status.Row) bool {
+	return slices.ContainsFunc(row.Views, func(v status.RowView) bool { return len(v.Records) > 0 })
+}
+
 // causeOf returns what keeps external-dns from publishing a name of an object, or only some of its records.
 func (s *State) causeOf(row status.Row) finding.Finding {
 	if s.Facts == nil || row.IsFormer || row.State == status.Dropped || s.Facts.ByRef(row.Object) == nil {
 		return finding.Finding{}
 	}
 	evidence := finding.Reported
-	if !slices.ContainsFunc(row.Views, func(v status.RowView) bool { return len(v.Records) > 0 }) {
+	if !hasRecords(row) {
 		evidence = finding.Unreported
 	}
 	return s.Examiner.Why(s.Facts.ByRef(row.Object), row.Host, evidence)

@@ -57,7 +57,8 @@ func (z *zone) checkOwners() {
 	if shared := z.content.Shared.Names; len(shared) > 0 {
 		z.add(Passed, "owners", "several clusters share "+describe(slices.Collect(maps.Keys(shared))), "")
 	}
-	if z.Cluster != nil && !z.content.View.Local && !z.has(problem.HeartbeatFailed) && !z.has(problem.OwnerIDInUse) {
+	isReported := z.NotReady != "" || z.has(problem.HeartbeatFailed) || z.has(problem.OwnerIDInUse)
+	if z.Cluster != nil && !z.content.View.Local && !isReported {
 		z.checkHeartbeat(z.content.Shared.Installations()[registry.Owner()], z.Snapshot.NamesByOwner(z.content)[registry.Owner()] > 0)
 	}
 }

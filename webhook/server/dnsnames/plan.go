@@ -30,7 +30,8 @@ func summaryOf(o *v1alpha1.DNSName) summary {
 		_, _ = fmt.Fprintln(h, of...)
 		return h.Sum64()
 	}
-	s := summary{state: hash(o.Status.State), since: o.Status.Since.Unix(), isProblem: o.Status.Problem}
+	isProblem := o.Status.Problem && o.Labels[v1alpha1.ProblemLabel] != ""
+	s := summary{state: hash(o.Status.State), since: o.Status.Since.Unix(), isProblem: isProblem}
 	// A restart changes these fields without a change of the name.
 	facts := o.Status
 	facts.Since, facts.Problem, facts.StateText, facts.Why = metav1.Time{}, false, "", events.Gist(facts.Why)
