@@ -130,7 +130,7 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 		},
 		problem.Degraded:             {cause: serving(serviceBehavior{away: true}), repair: works, state: status.Published},
 		problem.ChangesRepeat:        {cause: inOrder(serving(serviceBehavior{forgets: true}), moved), repair: works, state: status.Published},
-		problem.ConfigurationRefused: {cause: savingInvalid("views: [{nmae: public}]"), repair: reverted, state: status.Published},
+		problem.ConfigurationRefused: {cause: savingInvalid("views: [{title: public}]"), repair: reverted, state: status.Published},
 		problem.DomainFilterOutdated: {cause: addView("added", "example.net", servers), repair: resume, state: status.Published},
 		problem.NoZone: {
 			cause: reloading(func(f *config.File) {

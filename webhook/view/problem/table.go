@@ -17,6 +17,8 @@ const RequestAlert = "SpokednsErrors"
 
 // table has all kinds, the most urgent first. The Events, the web page and doctor read it. `make generate` derives from it which kinds
 // each alert selects, and the list in the manual.
+//
+//nolint:gochecknoglobals // it is constant, and is read for each row of a page
 var table = []Definition{{
 	Kind: AccessDenied, Severity: Stopping, Patience: Briefly, Check: "zone", Alert: "SpokednsDenied",
 	Meaning: "A DNS service rejects the credentials", Names: []string{pending, failed},
