@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -68,5 +69,5 @@ func (s *ZoneSpelling) Suggest(host string) string {
 
 // whyOutside returns the reason for a host that is in no zone.
 func (s *ZoneSpelling) whyOutside(host string) string {
-	return "it is in none of the zones: " + report.ListHosts(s.zones) + s.Suggest(host)
+	return "it is in none of the zones: " + cmp.Or(report.ListHosts(s.zones), "no view has one") + s.Suggest(host)
 }

@@ -36,7 +36,7 @@ var table = []Definition{{
 	Meaning: "The webhook cannot answer external-dns for another reason", Names: []string{pending},
 }, {
 	Kind: ExternalDNSSilent, Severity: Stopping, Patience: Briefly, Check: "sync", Alert: "SpokednsNotSynced",
-	Meaning: "external-dns pauses much longer than its interval", Names: []string{pending},
+	Meaning: "external-dns pauses for 75 seconds and twice its interval, or five minutes if that is unknown", Names: []string{pending},
 }, {
 	Kind: DeletionsRefused, Severity: Failure, Patience: AtOnce, Check: "names", Alert: "SpokednsDeletionsRefused",
 	Meaning: "The deletion limit blocks deletions", Names: []string{failed, stillPublished},
