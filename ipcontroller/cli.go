@@ -43,7 +43,8 @@ type commandLine struct {
 
 	Records recordFlags `embed:"" group:"Records"`
 
-	UpdateURLs []string `name:"update-urls" sep:"none" placeholder:"SECRET[=TEXT]" group:"Update URLs" help:"Secret whose key url is called when an address changes, and a text to post. Both can have {ipv4} and {ipv6}. Repeat the flag for each URL."`
+	UpdateURLs       []string `name:"update-urls" sep:"none" placeholder:"SECRET[=TEXT]" group:"Update URLs" help:"Secret whose key url is called when an address changes, and a text to post. Both can have {ipv4} and {ipv6}. Repeat the flag for each URL."`
+	UpdateURLRefresh []string `name:"update-url-refresh" placeholder:"SECRET=TIME" group:"Update URLs" help:"Time after which a URL gets an unchanged address again, such as 12h, 6d or never. Default: it depends on the service."`
 }
 
 // parse reads flags and environment variables. It returns nil if it has printed the help or the version.
@@ -68,6 +69,6 @@ func (c *commandLine) complete() error {
 		host, _ := os.Hostname() // without a host name, the random suffix still makes the identity unique
 		c.Identity = cmp.Or(host, "ipcontroller") + "_" + rand.Text()[:8]
 	}
-	_, urlsErr := updateurl.ParseTargets(c.UpdateURLs)
+	_, urlsErr := updateurl.ParseTargets(c.UpdateURLs, c.UpdateURLRefresh)
 	return errors.Join(err, c.Election.Check(), urlsErr)
 }

@@ -13,7 +13,7 @@ import (
 
 // newCallers returns a Caller for each update URL.
 func (p *controller) newCallers(cluster *rest.Config) ([]*updateurl.Caller, error) {
-	targets, err := updateurl.ParseTargets(p.settings.UpdateURLs)
+	targets, err := updateurl.ParseTargets(p.settings.UpdateURLs, p.settings.UpdateURLRefresh)
 	if err != nil {
 		return nil, err
 	}

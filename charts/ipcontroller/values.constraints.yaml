@@ -31,6 +31,7 @@ updateURLs:
     properties:
       secretName: {type: string, maxLength: 253, pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
       post: {type: string}
+      refresh: {type: string, pattern: "^([1-9][0-9]{0,3}[hd]|never)?$"}
 extraArgs: {items: {type: string, pattern: "^--"}}
 env: {kubernetes: "[]EnvVar"}
 logLevel: {enum: [debug, info, warn, error]}

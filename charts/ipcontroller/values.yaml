@@ -79,7 +79,8 @@ names: []
 nameServers: []
 
 # URLs to call when an address changes, such as [{secretName: duckdns}]. Each is the key url of a Secret. With post, a text is posted to
-# it. Both can have the placeholders {ipv4} and {ipv6} (docs/wan-ip.md).
+# it. Both can have the placeholders {ipv4} and {ipv6}. With refresh, such as 12h, 6d or never, you choose after what time an unchanged
+# address is sent again. The default depends on the service (docs/wan-ip.md).
 updateURLs: []
 
 # Serve the web page and /raw to all clients, without a login. A service.type other than ClusterIP also does that. Default: only to users

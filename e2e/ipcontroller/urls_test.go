@@ -200,6 +200,47 @@ func TestMissingAndRefusedURLIsReportedUntilItsSecretIsRight(t *testing.T) {
 	h.checkNoCredentials(a)
 }
 
+func TestRefusalIsPostedOnceAndAnOldCallIsRefreshed(t *testing.T) {
+	t.Parallel()
+	h, s := newURLHarness(t)
+	h.putSecret("ntfy", h.documentedSecret(s, "ntfy"))
+	secret := h.documentedSecret(s, "no-ip")
+	secret["password"] = "typo"
+	h.putSecret("no-ip", secret)
+	args := []string{"--update-urls=no-ip", "--update-url-refresh=no-ip=1h", "--update-urls=ntfy=Now at {ipv4}"}
+	awaitCalls := func(path string, n int) {
+		h.until("the calls of "+path, func() error {
+			if got := len(s.received(path)); got != n {
+				return fmt.Errorf("are %d, want %d", got, n)
+			}
+			return nil
+		})
+	}
+	a := h.startReplica("a", args...)
+	awaitCalls(ntfy, 2)
+	h.putSecret("no-ip", h.documentedSecret(s, "no-ip"))
+	awaitCalls(ntfy, 3)
+	h.checkNoCredentials(a)
+	a.Stop()
+
+	configMaps := h.client.CoreV1().ConfigMaps(h.ns)
+	stored, err := configMaps.Get(h.ctx, wanip.DefaultName+"-urls", metav1.GetOptions{})
+	h.must(err)
+	for key, record := range stored.Data {
+		stored.Data[key] = regexp.MustCompile(`"at":"\d+`).ReplaceAllString(record, `"at":"2020`)
+	}
+	_, err = configMaps.Update(h.ctx, stored, metav1.UpdateOptions{})
+	h.must(err)
+	b := h.startReplica("b", args...)
+	awaitCalls(noIP, 3)
+	h.awaitPage(b, "called for "+first.String(), 2)
+
+	got := s.received(ntfy)
+	if len(got) != 3 || !strings.Contains(got[1].Body, "no-ip fails: badauth") || !strings.Contains(got[2].Body, "works again") {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestURLWithBothFamiliesIsCalledThroughAProxy(t *testing.T) {
 	t.Parallel()
 	h, s := newURLHarness(t)

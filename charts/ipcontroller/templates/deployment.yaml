@@ -109,6 +109,9 @@ spec:
             {{- range .Values.updateURLs }}
             {{- /* Kubernetes expands $(NAME) and $$ in arguments. */}}
             - {{ printf "--update-urls=%s" (list .secretName .post | compact | join "=") | replace "$" "$$" | quote }}
+            {{- if .refresh }}
+            - --update-url-refresh={{ .secretName }}={{ .refresh }}
+            {{- end }}
             {{- end }}
             - --log-level={{ .Values.logLevel }}
             - --log-format={{ .Values.logFormat }}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -47,11 +48,13 @@ type Caller struct {
 	config    Config
 	target    Target
 	store     store
+	others    []*Caller // whose failures a message URL reports
 	transport func(template) http.RoundTripper
+	interval  func() time.Duration // until the next check
 	wake      chan struct{}
-	status    atomic.Pointer[Status]
+	findings  atomic.Pointer[findings]
 
-	readingSince time.Time // since when all checks have read the record; only Run uses it
+	readingSince time.Time // since when all checks have read the records; only Run uses it
 }
 
 // NewCallers returns a Caller for each target. They do nothing until Run is called.
@@ -59,9 +62,12 @@ func NewCallers(c Config) (callers []*Caller) {
 	for _, target := range c.Targets {
 		caller := &Caller{
 			config: c, target: target, store: store{c.ConfigMaps, c.ConfigMap + "-urls", c.Targets},
-			transport: template.transport, wake: make(chan struct{}, 1),
+			transport: template.transport, interval: func() time.Duration { return checkInterval }, wake: make(chan struct{}, 1),
 		}
-		caller.status.Store(&Status{Waiting, "the Secret has not been read yet"})
+		caller.findings.Store(new(only(Status{Waiting, "the Secret has not been read yet"})))
+		for _, other := range callers {
+			caller.others, other.others = append(caller.others, other), append(other.others, caller)
+		}
 		callers = append(callers, caller)
 	}
 	return callers
@@ -71,7 +77,7 @@ func NewCallers(c Config) (callers []*Caller) {
 func (c *Caller) Secret() string { return c.target.Secret }
 
 // Status returns the result of the last check.
-func (c *Caller) Status() Status { return *c.status.Load() }
+func (c *Caller) Status() Status { return c.findings.Load().status() }
 
 // Wake makes the Caller check soon whether a call is due. It does not block.
 func (c *Caller) Wake() {
@@ -84,24 +90,31 @@ func (c *Caller) Wake() {
 // Run calls the URL whenever that is due, until ctx ends. It completes a call that has started.
 func (c *Caller) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if status := c.check(ctx); ctx.Err() == nil {
-			c.setStatus(status)
+		switch found, err := c.check(ctx); {
+		case ctx.Err() != nil, errors.Is(err, errReplaced):
+		case err != nil:
+			c.publish(only(Status{Failed, err.Error()}))
+		default:
+			c.publish(found)
 		}
 		select {
 		case <-c.wake:
 			_ = sleep.For(ctx, settleTime)
-		case <-time.After(checkInterval):
+		case <-time.After(c.interval()):
 		case <-ctx.Done():
 		}
 	}
 }
 
-func (c *Caller) setStatus(s Status) {
-	c.config.Checked(c.target.Secret, *c.status.Swap(&s), s)
+func (c *Caller) publish(found findings) {
+	previous := *c.findings.Load()
+	found = found.after(previous, time.Now())
+	c.findings.Store(&found)
+	c.config.Checked(c.target.Secret, previous.status(), found.status())
 }
 
-// check calls the URL if that is due, and returns its Status.
-func (c *Caller) check(ctx context.Context) Status {
+// check makes the first call that is due, and returns the state of the URL.
+func (c *Caller) check(ctx context.Context) (findings, error) {
 	readingSince := c.readingSince
 	c.readingSince = time.Time{}
 	limited, cancel := context.WithTimeout(ctx, apiTimeout)
@@ -109,44 +122,56 @@ func (c *Caller) check(ctx context.Context) Status {
 	secret, err := c.config.Secrets.Get(limited, c.target.Secret, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return Status{Invalid, "the Secret does not exist: create it with the key url"}
+		return only(Status{Invalid, "the Secret does not exist: create it with the key url"}), nil
 	case err != nil:
-		return Status{Failed, "read the Secret: " + err.Error()}
+		return nil, fmt.Errorf("read the Secret: %w", err)
 	}
-	t, err := newTemplate(secret, c.target.Post)
+	t, err := newTemplate(secret, c.target)
 	if err != nil {
-		return Status{Invalid, err.Error()}
+		return only(Status{Invalid, err.Error()}), nil //nolint:nilerr // the check has worked, and this is its result
 	}
 
-	// The addresses are read after the record, and not from a cache. So they are never older than those of another replica's call.
+	// The addresses are read after the records, and not from a cache. So they are never older than those of another replica's call.
 	stored, err := c.store.load(limited, c.target.Secret)
 	if err != nil {
-		return Status{Failed, err.Error()}
+		return nil, err
 	}
 	site, err := c.readSite(limited)
 	if err != nil {
-		return Status{Failed, err.Error()}
+		return nil, err
 	}
 
-	last, now := stored.of(t.fingerprint), time.Now()
+	now := time.Now()
 	c.readingSince = cmp.Or(readingSince, now)
-	mayGetResult := last.State == Calling && now.Sub(c.readingSince) < resultDelay
 	a, obstacle := t.addresses(site.At(now))
-	switch {
-	case obstacle != nil && last.State != Refused:
-		return *obstacle
-	case !last.isDue(a, now) || mayGetResult || !c.config.MayCall(site.Leader):
-		return last.status(a, now)
+	current := func() []part { return append(t.parts(stored, a), t.notice(stored, a, c.reports(), now)...) }
+	isDue := func(p part) bool {
+		mayGetResult := p.last.State == Calling && now.Sub(c.readingSince) < resultDelay
+		return p.isDue(now) && !mayGetResult && c.config.MayCall(site.Leader)
 	}
+	parts := current()
+	if i := slices.IndexFunc(parts, isDue); i >= 0 {
+		p := parts[i]
+		begun := p.last.begin(p.addresses, now)
+		if err := c.store.replace(limited, c.target.Secret+p.suffix, stored[p.suffix], begun); err != nil {
+			return nil, err
+		}
+		stored[p.suffix] = c.call(ctx, p, begun)
+		now = time.Now()
+		if parts = current(); slices.ContainsFunc(parts, isDue) {
+			c.Wake()
+		}
+	}
+	return findingsOf(parts, obstacle, now), nil
+}
 
-	begun := last.begin(a, now)
-	switch err := c.store.replace(limited, c.target.Secret, stored, begun); {
-	case errors.Is(err, errReplaced):
-		return c.Status()
-	case err != nil:
-		return Status{Failed, err.Error()}
+// reports returns the findings of the other URLs, by their Secrets.
+func (c *Caller) reports() map[string]findings {
+	reports := make(map[string]findings, len(c.others))
+	for _, other := range c.others {
+		reports[other.Secret()] = *other.findings.Load()
 	}
-	return c.call(ctx, t, begun)
+	return reports
 }
 
 // readSite reads the site's addresses. They are unknown while their ConfigMap is missing or invalid.
@@ -161,20 +186,23 @@ func (c *Caller) readSite(ctx context.Context) (wanip.State, error) {
 
 // call makes a call whose start has been stored, and stores its result. A result that is lost causes a second call, so this tries until
 // it succeeds, and at least once after ctx has ended.
-func (c *Caller) call(ctx context.Context, t template, begun record) Status {
+func (c *Caller) call(ctx context.Context, p part, begun record) record {
 	uninterrupted := context.WithoutCancel(ctx)
-	result := t.send(uninterrupted, c.transport(t), c.config.UserAgent, begun.Addresses)
+	result := p.template.send(uninterrupted, c.transport(p.template), c.config.UserAgent, begun.Addresses)
 	ended := begun.end(result, time.Now())
-	status := ended.status(ended.Addresses, ended.At)
+	status := ended.status(ended.Addresses)
+	if p.suffix == noticeSuffix && result.state == Accepted {
+		ended.Told, status.Detail = p.told, "posted that another URL fails, or works again"
+	}
 	c.config.Called(c.target.Secret, status)
 	for {
 		limited, cancel := context.WithTimeout(uninterrupted, apiTimeout)
-		err := c.store.replace(limited, c.target.Secret, begun, ended)
+		err := c.store.replace(limited, c.target.Secret+p.suffix, begun, ended)
 		cancel()
 		if err == nil || errors.Is(err, errReplaced) || ctx.Err() != nil {
-			return status
+			return ended
 		}
-		c.setStatus(Status{Failed, err.Error()})
+		c.publish(only(Status{Failed, err.Error()}))
 		_ = sleep.For(ctx, apiTimeout)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
@@ -17,6 +16,9 @@ const (
 
 // unknownPlaceholder returns the first word in braces that is not a placeholder, or "".
 func unknownPlaceholder(text string) string {
+	if strings.Count(text, "{") == strings.Count(text, placeholder4)+strings.Count(text, placeholder6) {
+		return ""
+	}
 	for _, word := range regexp.MustCompile(`\{[\w-]+\}`).FindAllString(text, -1) {
 		if word != placeholder4 && word != placeholder6 {
 			return word
@@ -39,6 +41,11 @@ func (a addresses) String() string {
 	return text(a.IPv4) + text(a.IPv6)
 }
 
+// addsTo reports whether one of the addresses is not among those that were sent. A lost family adds nothing: its record stays.
+func (a addresses) addsTo(sent addresses) bool {
+	return a.IPv4.IsValid() && a.IPv4 != sent.IPv4 || a.IPv6.IsValid() && a.IPv6 != sent.IPv6
+}
+
 // text returns an address, or "" if it is zero.
 func text(a netip.Addr) string {
 	if !a.IsValid() {
@@ -58,23 +65,32 @@ func (t template) addresses(v4, v6 wanip.Reading) (addresses, *Status) {
 	if !uses4 && !uses6 {
 		uses4, uses6 = v4.Kind != wanip.Absent, true
 	}
-	// A service that gets no IPv4 address takes that of the connection, so only IPv6 can be omitted.
-	needs6 := uses6 && (!uses4 || strings.Contains(withoutIPv6(t.url), placeholder6))
+	uses6 = uses6 && (!uses4 || t.service.families != onlyIPv4)
+	// A service that gets no IPv4 address may take that of the connection, so IPv4 can only be omitted if the way to do that is known.
+	needs4 := uses4 && (!t.has(placeholder6) || len(t.service.ipv4.names) == 0 || t.hasInPath(placeholder4))
+	needs6 := uses6 && (!uses4 || t.hasInPath(placeholder6))
 
 	var a addresses
-	if uses4 {
-		if status := missing(wanip.IPv4, v4); status != nil {
-			return a, status
-		}
+	lacks4, lacks6 := missing(wanip.IPv4, v4), missing(wanip.IPv6, v6)
+	if uses4 && lacks4 == nil {
 		a.IPv4 = v4.Addr
 	}
-	switch status := missing(wanip.IPv6, v6); {
-	case uses6 && status == nil:
+	if uses6 && lacks6 == nil {
 		a.IPv6 = v6.Addr
-	case needs6:
-		return addresses{}, status
+	}
+	switch isEmpty := a == (addresses{}); {
+	case lacks4 != nil && (needs4 || isEmpty && uses4 && v4.Kind != wanip.Absent):
+		return addresses{}, lacks4
+	case lacks6 != nil && (needs6 || isEmpty):
+		return addresses{}, lacks6
 	}
 	return a, nil
+}
+
+// hasInPath reports whether a placeholder is in a place from which it cannot be omitted.
+func (t template) hasInPath(placeholder string) bool {
+	base, _, _ := strings.Cut(t.url, "?")
+	return strings.Contains(base, placeholder)
 }
 
 // missing returns the Status of a URL that needs an address which is not known, or nil if it is known.
@@ -90,24 +106,13 @@ func missing(family wanip.Family, r wanip.Reading) *Status {
 
 // fill returns the URL and the text to post, with the addresses in place of the placeholders.
 func (t template) fill(a addresses) (url, post string) {
-	url = t.url
-	if !a.IPv6.IsValid() {
-		url = withoutIPv6(url)
+	q := parseQuery(t.url)
+	if !a.IPv4.IsValid() && t.has(placeholder6) {
+		q = q.without(placeholder4).keeping(t.service.ipv4)
+	}
+	if !a.IPv6.IsValid() && t.has(placeholder4) {
+		q = q.without(placeholder6).keeping(t.service.ipv6)
 	}
 	replacer := strings.NewReplacer(placeholder4, text(a.IPv4), placeholder6, text(a.IPv6))
-	return replacer.Replace(url), replacer.Replace(t.post)
-}
-
-// withoutIPv6 removes the placeholder from a URL's query where it is a whole value, as in ipv6={ipv6}, or an item of a list, as in
-// myip={ipv4},{ipv6}.
-func withoutIPv6(url string) string {
-	base, query, _ := strings.Cut(url, "?")
-	if !strings.Contains(query, placeholder6) {
-		return url
-	}
-	parameters := slices.DeleteFunc(strings.Split(query, "&"), func(parameter string) bool {
-		_, value, _ := strings.Cut(parameter, "=")
-		return value == placeholder6
-	})
-	return base + "?" + strings.NewReplacer(","+placeholder6, "", placeholder6+",", "").Replace(strings.Join(parameters, "&"))
+	return replacer.Replace(q.String()), replacer.Replace(t.post)
 }

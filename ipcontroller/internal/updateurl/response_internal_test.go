@@ -1,6 +1,7 @@
 package updateurl
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 func TestResponses(t *testing.T) {
 	now := time.Date(2026, 11, 21, 3, 0, 0, 0, time.UTC)
+	other := mustTemplate(t, secretWith("url", "https://a.example/?ip={ipv4}"), "")
 	for _, c := range []struct {
 		response
 		state State
@@ -20,7 +22,7 @@ func TestResponses(t *testing.T) {
 		{response{status: 200, body: "nochg 5.9.10.11,2620:fe::10\ngood"}, Accepted, 0},
 		{response{status: 200, body: "OK\n5.9.10.11\n\nUPDATED"}, Accepted, 0},
 		{response{status: 200, body: `{"event":"message","message":"abuse"}`}, Accepted, 0},
-		{response{status: 200, body: "Thank you\nabuse is reported"}, Accepted, 0},
+		{response{status: 200, body: "Updated, thank you\nabuse is reported"}, Accepted, 0},
 		{response{status: 204, retryAfter: "60"}, Accepted, 0},
 		{response{status: 200, body: "KO"}, Refused, 0},
 		{response{status: 200, body: "\uFEFF\nbadauth\n"}, Refused, 0},
@@ -33,8 +35,20 @@ func TestResponses(t *testing.T) {
 		{response{status: 200, body: "badagent"}, Refused, 0},
 		{response{status: 200, body: "unknown"}, Refused, 0},
 		{response{status: 401, body: "badauth"}, Refused, 0},
-		{response{status: 404, body: "ok"}, Refused, 0},
-		{response{status: 302}, Refused, 0},
+		{response{status: 404, body: "nohost"}, Refused, 0},
+		{response{status: 404, body: "ok"}, Failed, 0},
+		{response{status: 404, body: "404 page not found"}, Failed, 0},
+		{response{status: 400, body: "Unknown host"}, Failed, 0},
+		{response{status: 401, body: "Unauthorized"}, Failed, 0},
+		{response{status: 403, body: "<html>badauth</html>"}, Failed, 0},
+		{response{status: 503, body: "badauth"}, Failed, 0},
+		{response{status: 302}, Failed, 0},
+		{response{status: 200, body: "Thank you\nabuse is reported"}, Failed, 0},
+		{response{status: 200, body: "Unknown error"}, Failed, 0},
+		{response{status: 200, body: "Record not updated"}, Failed, 0},
+		{response{status: 200, body: "Invalid token, ok?"}, Failed, 0},
+		{response{status: 200, body: `{"success": false}`}, Failed, 0},
+		{response{status: 200, body: `{"success": true, "errors": []}`}, Accepted, 0},
 		{response{status: 200, body: "911"}, Failed, outagePause},
 		{response{status: 200, body: "servererror\ndnserr"}, Failed, outagePause},
 		{response{status: 200, body: "servererror"}, Failed, 0},
@@ -48,27 +62,35 @@ func TestResponses(t *testing.T) {
 		{response{status: 429, retryAfter: "99999999999999"}, Failed, longestPause},
 		{response{status: 503, retryAfter: "Sat, 21 Nov 2026 04:00:00 GMT"}, Failed, time.Hour},
 	} {
-		if got := c.outcome(now); got.state != c.state || got.pause != c.pause {
+		if got := other.outcome(c.response, now); got.state != c.state || got.pause != c.pause {
 			t.Errorf("%+v: %+v, want %s and a pause of %s", c.response, got, c.state, c.pause)
 		}
 	}
 }
 
-func TestAWebPageIsAcceptedWithADoubt(t *testing.T) {
-	got := response{status: 200, body: "\n<!doctype html>\n<title>ntfy</title>"}.outcome(time.Now())
-	if got.state != Accepted || !strings.Contains(got.why, "the URL may be wrong") {
-		t.Errorf("%+v, want no further call, and a doubt about the URL", got)
+func TestAWebPageIsOnlyAcceptedWithTheKeySuccess(t *testing.T) {
+	page := response{status: 200, body: "\n<!doctype html>\n<title>Saved, ok</title>"}
+	for success, want := range map[string]string{"": "failed: the response is a web page", "Saved": "accepted", "Done": "failed"} {
+		got := mustTemplate(t, secretWith("url", "https://a.example/", "success", success), "").outcome(page, time.Now())
+		if !strings.HasPrefix(string(got.state)+": "+got.why, want) || got.isUnclear != (got.state == Failed) {
+			t.Errorf("%q: %+v, want %s", success, got, want)
+		}
 	}
 }
 
 func FuzzResponse(f *testing.F) {
 	f.Add(200, "good ", "1")
+	f.Add(200, "good\nnohost ", "")
 	f.Add(401, "badauth ", "")
 	f.Add(503, "911\n", "Sat, 21 Nov 2026 04:00:00 GMT")
 	f.Fuzz(func(t *testing.T, status int, body, retryAfter string) {
-		o := response{status: status, body: body + token, retryAfter: retryAfter}.outcome(time.Now())
-		if strings.Contains(o.why, token) || o.pause < 0 || o.pause > longestPause || o.state == Accepted && status/100 != 2 {
-			t.Fatalf("%+v", o)
+		for _, s := range allServices() {
+			request := template{url: "https://a.example/?hostname=a,b", service: s}
+			o := request.outcome(response{status: status, body: body + token, retryAfter: retryAfter, ipv4: first4}, time.Now())
+			isWrong := o.state == Accepted && status/100 != 2 || o.state == Refused && status/100 != 2 && status/100 != 4
+			if isWrong || o.why == "" || strings.Contains(fmt.Sprint(o), token) || o.pause < 0 || o.pause > longestPause {
+				t.Fatalf("%s: %+v", s.name, o)
+			}
 		}
 	})
 }
@@ -99,8 +121,8 @@ func TestFaultyServersDoNotGetOrRevealTheToken(t *testing.T) {
 	closed.Close()
 
 	for url, want := range map[string]string{
-		server.URL + "/redirect": "refused: status 307", server.URL + "/location": "refused: status 302",
-		server.URL + "/echo": "refused: status 400", server.URL + "/garbage": "failed: the connection has ended",
+		server.URL + "/redirect": "failed: status 307", server.URL + "/location": "failed: status 302",
+		server.URL + "/echo": "failed: status 400", server.URL + "/garbage": "failed: the connection has ended",
 		server.URL + "/cut": "failed: the connection has ended", untrusted.URL: "failed: the server's certificate",
 		closed.URL: "failed: connection refused",
 	} {
@@ -116,7 +138,7 @@ func TestFaultyServersDoNotGetOrRevealTheToken(t *testing.T) {
 }
 
 func TestProxyIsNotUsedIfTheServiceWouldTakeItsAddress(t *testing.T) {
-	for each, want := range map[template]bool{{url: "/"}: false, {url: "/{ipv4}"}: true, {url: "/{ipv6}"}: true, {post: "changed"}: true} {
+	for each, want := range map[*template]bool{{url: "/"}: false, {url: "/{ipv4}"}: true, {url: "/{ipv6}"}: true, {post: "changed"}: true} {
 		if got := each.transport().(*http.Transport).Proxy != nil; got != want {
 			t.Errorf("%+v uses a proxy: %t", each, got)
 		}

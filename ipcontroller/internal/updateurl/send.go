@@ -39,7 +39,7 @@ func (t template) send(ctx context.Context, transport http.RoundTripper, userAge
 	defer cancel()
 	request, err := t.request(ctx, a)
 	if err != nil {
-		return outcome{state: Refused, why: "the URL is not valid with these addresses"}
+		return outcome{state: Failed, why: "the URL is not valid with these addresses"}
 	}
 	request.Header.Set("User-Agent", userAgent)
 
@@ -50,8 +50,11 @@ func (t template) send(ctx context.Context, transport http.RoundTripper, userAge
 	defer received.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(received.Body, maxResponse))
 	r := response{status: received.StatusCode, retryAfter: received.Header.Get("Retry-After"), body: string(body), path: request.URL.Path}
-	o := r.outcome(time.Now())
-	if err != nil && o.state == Accepted { // the missing part may have had an error
+	if t.has(placeholder4) {
+		r.ipv4 = a.IPv4
+	}
+	o := t.outcome(r, time.Now())
+	if err != nil && r.status/100 == 2 && o.pause == 0 { // the missing part may have had an error
 		return outcome{state: Failed, why: describe(err)}
 	}
 	return o

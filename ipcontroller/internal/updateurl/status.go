@@ -6,6 +6,7 @@ type State string
 // The states. Only Calling and the three results of a call are stored.
 const (
 	Waiting  State = "waiting"  // a call is due, or an address is not known
+	Stalled  State = "stalled"  // the URL has been waiting for too long
 	Calling  State = "calling"  // a call has started, and its result is not known
 	Accepted State = "accepted" // the service has accepted the last call
 	Failed   State = "failed"   // the fault is temporary, and there will be another attempt
@@ -14,7 +15,7 @@ const (
 )
 
 // IsFailure reports whether the state is one that users must know of.
-func (s State) IsFailure() bool { return s == Failed || s == Refused || s == Invalid }
+func (s State) IsFailure() bool { return s == Stalled || s == Failed || s == Refused || s == Invalid }
 
 // Status is a State with its details, for users.
 type Status struct {

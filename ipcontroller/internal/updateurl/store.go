@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,39 +18,52 @@ import (
 // errReplaced reports that another replica has stored a record since this one has read it.
 var errReplaced = errors.New("another replica has stored a call")
 
-// store keeps the records in a ConfigMap, as JSON under the names of their Secrets.
+// store keeps the records in a ConfigMap, as JSON under the names of their Secrets. Further records of a URL have a
+// suffix that starts with _, which no name of a Secret has.
 type store struct {
 	configMaps wanip.ConfigMaps
 	name       string
 	targets    []Target
 }
 
-// load returns the record of a URL.
-func (s store) load(ctx context.Context, secret string) (record, error) {
+// load returns the records of a URL, by their suffix.
+func (s store) load(ctx context.Context, secret string) (map[string]record, error) {
 	cm, err := s.get(ctx)
 	if err != nil {
-		return record{}, err
+		return nil, err
 	}
-	return decodeRecord(cm.Data[secret]), nil
+	records := map[string]record{}
+	for key, value := range cm.Data {
+		if secretOf(key) == secret {
+			records[key[len(secret):]] = decodeRecord(value)
+		}
+	}
+	return records, nil
+}
+
+func secretOf(key string) string {
+	secret, _, _ := strings.Cut(key, "_")
+	return secret
 }
 
 // replace stores a record if the stored one is still old or has been deleted, and otherwise returns errReplaced. The start of a call also
-// removes the records of URLs that are no longer configured. A result does not, because the next leader may already have more URLs.
-func (s store) replace(ctx context.Context, secret string, old, next record) error {
+// removes the records of its single hosts, and of URLs that are no longer configured. A result does not, because the next leader may
+// already have more URLs.
+func (s store) replace(ctx context.Context, key string, old, next record) error {
 	for {
 		cm, err := s.get(ctx)
 		if err != nil {
 			return err
 		}
-		if stored := decodeRecord(cm.Data[secret]); stored != (record{}) && encodeRecord(stored) != encodeRecord(old) {
+		if stored := encodeRecord(decodeRecord(cm.Data[key])); stored != encodeRecord(record{}) && stored != encodeRecord(old) {
 			return errReplaced
 		}
 
-		data := map[string]string{secret: encodeRecord(next)}
-		for key, value := range cm.Data {
-			isKept := next.State != Calling || slices.ContainsFunc(s.targets, func(t Target) bool { return t.Secret == key })
-			if key != secret && isKept {
-				data[key] = value
+		data := map[string]string{key: encodeRecord(next)}
+		for other, value := range cm.Data {
+			isListed := slices.ContainsFunc(s.targets, func(t Target) bool { return t.Secret == secretOf(other) })
+			if other != key && (next.State != Calling || isListed && !strings.HasPrefix(other, key+hostSuffix)) {
+				data[other] = value
 			}
 		}
 		cm.Data = data
@@ -88,6 +102,9 @@ func encodeRecord(r record) string {
 func decodeRecord(text string) (r record) {
 	if json.Unmarshal([]byte(text), &r) != nil {
 		return record{}
+	}
+	if r.State == Refused && strings.HasPrefix(r.Why, "status ") { // a status alone is no refusal, but stored data can have it as one
+		r.State = Failed
 	}
 	return r
 }

@@ -30,7 +30,7 @@ func secretWith(keysAndValues ...string) *corev1.Secret {
 
 func mustTemplate(t *testing.T, s *corev1.Secret, post string) template {
 	t.Helper()
-	parsed, err := newTemplate(s, post)
+	parsed, err := newTemplate(s, Target{Post: post})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,8 +38,9 @@ func mustTemplate(t *testing.T, s *corev1.Secret, post string) template {
 }
 
 func TestTargets(t *testing.T) {
-	got, err := ParseTargets([]string{"duckdns", `chat={"text": "a={ipv4}"}`})
-	if diff := cmp.Diff([]Target{{Secret: "duckdns"}, {Secret: "chat", Post: `{"text": "a={ipv4}"}`}}, got); diff != "" || err != nil {
+	got, err := ParseTargets([]string{"duckdns", `chat={"text": "a={ipv4}"}`, "a", "b", "c"}, []string{"a=6d", "b=12h", "c=never"})
+	want := []Target{{"duckdns", "", 0}, {"chat", `{"text": "a={ipv4}"}`, 0}, {"a", "", 6 * day}, {"b", "", day / 2}, {"c", "", Never}}
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Error(diff, err)
 	}
 	for want, values := range map[string][]string{
@@ -47,9 +48,26 @@ func TestTargets(t *testing.T) {
 		`"a": must be listed only once`:                   {"a", "a=text"},
 		`"a": placeholder {ip}: must be {ipv4} or {ipv6}`: {"a=now {ip}"},
 	} {
-		if _, err := ParseTargets(values); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), token) {
+		if _, err := ParseTargets(values, nil); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), token) {
 			t.Errorf("%q: %v, want %s", values, err, want)
 		}
+	}
+}
+
+func TestInvalidRefreshes(t *testing.T) {
+	for _, value := range []string{"a", "a=", "a=5m", "a=0d", "a=-1h", "a=1.5d", "a=999999999999d", "b=1d", "https://a.example/" + token} {
+		_, err := ParseTargets([]string{"a"}, []string{value})
+		if err == nil || !strings.HasPrefix(err.Error(), "--update-url-refresh: ") || strings.Contains(err.Error(), token) {
+			t.Errorf("%q: %v", value, err)
+		}
+	}
+}
+
+// Another fingerprint would repeat each message and each refused call after an upgrade.
+func TestFingerprintIsThatOfStoredRecords(t *testing.T) {
+	secret := secretWith("url", "https://api.dynu.com/nic/update?hostname=a&myip={ipv4},{ipv6}", "username", "u", "password", "p")
+	if got, err := newTemplate(secret, Target{Refresh: day}); err != nil || got.fingerprint != "53300c083ef0f999" {
+		t.Error(got.fingerprint, err)
 	}
 }
 
@@ -80,12 +98,12 @@ func TestInvalidSecretsAreDescribedWithoutTheirValues(t *testing.T) {
 		"https://a.example/?ip=[IP]&" + token:     "no other placeholders",
 		"https://a.example/?ip=__MYIP__&" + token: "no other placeholders",
 	} {
-		_, err := newTemplate(secretWith("url", url), "")
+		_, err := newTemplate(secretWith("url", url), Target{})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), token) {
 			t.Errorf("%q: %v, want %s", url, err, want)
 		}
 	}
-	if _, err := newTemplate(secretWith("url", "https://a.example", "ca.crt", "x"), ""); err == nil {
+	if _, err := newTemplate(secretWith("url", "https://a.example", "ca.crt", "x"), Target{}); err == nil {
 		t.Error("an invalid CA is accepted")
 	}
 }
@@ -98,7 +116,7 @@ func TestFingerprintDependsOnTheRequestAndTheUID(t *testing.T) {
 	for i, each := range []template{
 		mustTemplate(t, secretWith("url", url), ""), mustTemplate(t, createdAgain, ""), mustTemplate(t, secretWith("url", url), "a"),
 		mustTemplate(t, secretWith("url", url+"a"), ""), mustTemplate(t, secretWith("url", url, "username", "a"), ""),
-		mustTemplate(t, secretWith("url", url, "password", "a"), ""),
+		mustTemplate(t, secretWith("url", url, "password", "a"), ""), mustTemplate(t, secretWith("url", url, "success", "a"), ""),
 	} {
 		if seen[each.fingerprint] {
 			t.Errorf("request %d has the fingerprint of another", i)
@@ -127,6 +145,10 @@ func TestAddressesInTheURL(t *testing.T) {
 		{"?b={ipv6}&a={ipv4}", v4, absent, "?a=5.9.10.11 5.9.10.11"},
 		{"?a={ipv4},{ipv6}", v4, unknown, "?a=5.9.10.11 5.9.10.11"},
 		{"?a={ipv6},{ipv4}", v4, unknown, "?a=5.9.10.11 5.9.10.11"},
+		{"?a={ipv4}&b={ipv6}/56", v4, unknown, "?a=5.9.10.11 5.9.10.11"},
+		{"?a={ipv4}%2C{ipv6}", v4, unknown, "?a=5.9.10.11 5.9.10.11"},
+		{"?text={ipv4}+{ipv6}", v4, unknown, "?text=5.9.10.11+ 5.9.10.11"},
+		{"?p=a#b&a={ipv4}", v4, unknown, "?p=a%23b&a=5.9.10.11 5.9.10.11"},
 		{"{ipv4}/{ipv6}", v4, unknown, "waiting"},
 		{"ping", v4, absent, "ping 5.9.10.11"},
 		{"ping", v4, v6, "ping 5.9.10.11 and 2620:fe::10"},
@@ -173,8 +195,11 @@ func FuzzTemplate(f *testing.F) {
 	for _, seed := range []string{"https://a.example/?ip={ipv4},{ipv6}&t=", "http://u:p@[::1]:80/{ipv4}/", "https://a:b/", "%"} {
 		f.Add(seed)
 	}
+	for _, s := range namedServices() {
+		f.Add(s.example + "&t=")
+	}
 	f.Fuzz(func(t *testing.T, url string) {
-		parsed, err := newTemplate(secretWith("url", url+token), "")
+		parsed, err := newTemplate(secretWith("url", url+token), Target{})
 		if err != nil {
 			if strings.Contains(err.Error(), token) {
 				t.Fatal(err)
@@ -182,7 +207,7 @@ func FuzzTemplate(f *testing.F) {
 			return
 		}
 		a, errA := parsed.request(t.Context(), addresses{first4, first6})
-		b, errB := parsed.request(t.Context(), addresses{second4, second6})
+		b, errB := parsed.request(t.Context(), addresses{IPv6: second6})
 		if errA == nil && errB == nil && a.URL.Host != b.URL.Host {
 			t.Fatalf("the host is %s or %s", a.URL.Host, b.URL.Host)
 		}
