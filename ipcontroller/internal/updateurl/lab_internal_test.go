@@ -117,7 +117,8 @@ func (l *lab) Get(ctx context.Context, name string, options metav1.GetOptions) (
 			return wanip.Finding{Status: wanip.Verified, Addr: a, DetectedAt: now, VerifiedAt: now, ChangedAt: now}
 		}
 		l.encodedAt = now
-		l.encoded, err = wanip.Encode(wanip.State{IPv4: found(l.site.IPv4, first4), IPv6: found(l.site.IPv6, first6), WrittenAt: now, Sequence: 1})
+		v4, v6 := found(l.site.IPv4, first4), found(l.site.IPv6, first6)
+		l.encoded, err = wanip.Encode(wanip.State{IPv4: v4, IPv6: v6, WrittenAt: now, Sequence: 1})
 	}
 	return l.encoded, err
 }

@@ -126,7 +126,7 @@ func otherServices() (dyndns2, messages, unknown service) {
 		refresh: usualRefresh, hostList: "hostname",
 	}
 	messages = service{
-		name: "ntfy and other messages", example: "https://ntfy.sh/TOPIC",
+		name: "ntfy and other messages", servers: []string{"ntfy.sh"}, example: "https://ntfy.sh/TOPIC",
 		note:    "Any other URL with `post`, or with a parameter `message` or `text`.",
 		answers: append(commonErrors(), success(``, "")), isLenient: true, takesNotices: true,
 	}
@@ -149,7 +149,7 @@ func serviceOf(u *url.URL, post string) service {
 	switch query := u.Query(); {
 	case strings.HasSuffix(u.Path, "/nic/update"):
 		return dyndns2
-	case post != "" || query.Has("message") || query.Has("text"):
+	case slices.Contains(messages.servers, host) || post != "" || query.Has("message") || query.Has("text"):
 		return messages
 	}
 	return unknown

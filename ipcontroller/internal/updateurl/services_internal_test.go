@@ -66,7 +66,7 @@ func TestGuideIsCurrent(t *testing.T) {
 func TestServicesAreRecognized(t *testing.T) {
 	cases := map[string]string{
 		"https://WWW.DuckDNS.org.:443/update": "DuckDNS", "https://home.duckdns.org/hook": "all others",
-		"https://chat.example/send?text={ipv4}": "ntfy and other messages",
+		"https://chat.example/send?text={ipv4}": "ntfy and other messages", "https://ntfy.sh/a/trigger": "ntfy and other messages",
 	}
 	for _, s := range namedServices() {
 		cases[s.example] = s.name
