@@ -78,7 +78,7 @@ func (c doctorCheck) matches(expectation string) bool {
 }
 
 // wantDoctor checks that doctor fails and warns exactly as expected. Each expectation is "STATUS CHECK: TEXT IN MESSAGE OR FIX".
-func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
+func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) []doctorCheck {
 	t.Helper()
 	cmd.Args = append(cmd.Args, "--output=json")
 	out, err := cmd.CombinedOutput()
@@ -107,6 +107,7 @@ func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
 	if len(missing) > 0 || exitedWithError != hasFailedCheck {
 		t.Errorf("got %v, and the report lacks %q", err, missing)
 	}
+	return report.Checks
 }
 
 // doctorBIND is a backend that writes to the first server.

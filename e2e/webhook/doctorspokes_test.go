@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,8 @@ func heartbeatLabels(owner string) string {
 //   - silent has a heartbeat from yesterday,
 //   - older has no heartbeat,
 //   - encrypted has no heartbeat, and its ownership record is encrypted with ownershipKey.
+//
+// The owner idle has only a heartbeat.
 func recordsOfSpokes() string {
 	var zone strings.Builder
 	for _, owner := range []string{"running", "silent", "older", "encrypted"} {
@@ -35,7 +38,7 @@ func recordsOfSpokes() string {
 		ownership := labels.Serialize(withQuotes, isEncrypted, []byte(ownershipKey))
 		fmt.Fprintf(&zone, "%s A 10.0.0.1\na-%[1]s TXT %s\n", owner, ownership)
 	}
-	for owner, age := range map[string]time.Duration{"running": 0, "silent": 25 * time.Hour} {
+	for owner, age := range map[string]time.Duration{"running": 0, "idle": 0, "silent": 25 * time.Hour} {
 		fmt.Fprintf(&zone, "%s TXT \"spokedns-cluster/2 owner=%s cluster=0a1b version=1.2.3 at=%s\"\n",
 			heartbeatLabels(owner), owner, time.Now().Add(-age).UTC().Format(time.RFC3339))
 	}
@@ -67,7 +70,11 @@ func doctorListsTheSpokes(t *testing.T, api *stack.APIServer) {
 		"txtOwnerID: encrypted" + withKey: {"warn owners: such as ingress/shop/encrypted"},
 	} {
 		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true", "externalDNS: {"+settings+"}")
-		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, adviceForSilentOwner)...)
+		checks := wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, adviceForSilentOwner)...)
+		claimsNoNames := slices.ContainsFunc(checks, func(c doctorCheck) bool { return c.matches("ok owners: has no names") })
+		if canReadAll := strings.HasSuffix(settings, withKey); claimsNoNames != canReadAll {
+			t.Errorf("%s: says that an owner has no names: %t, but can read all ownership records: %t", settings, claimsNoNames, canReadAll)
+		}
 	}
 }
 

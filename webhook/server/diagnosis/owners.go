@@ -33,7 +33,8 @@ func (z *zone) checkOwners() {
 		return
 	}
 	all := view.OwnersOf(z.content, z.Snapshot)
-	if knowsAllOwners := z.checkOwnershipRecords(registry); knowsAllOwners {
+	knowsAllOwners := z.checkOwnershipRecords(registry)
+	if knowsAllOwners {
 		z.checkUnowned()
 		if !slices.ContainsFunc(all, func(o view.Owner) bool { return o.Own }) {
 			all = append(all, view.Owner{ID: registry.Owner(), Own: true})
@@ -43,6 +44,7 @@ func (z *zone) checkOwners() {
 	for _, o := range all {
 		summary := fmt.Sprintf("owner %q has %s", o.ID, describeOwner(o))
 		switch {
+		case o.Names == 0 && !knowsAllOwners && o.State != view.OwnerLate: // the unreadable records may be its own
 		case o.Own:
 			z.add(Passed, "owners", fmt.Sprintf("this cluster (%q) has %s", o.ID, describeOwner(o)), "")
 		case o.State == view.OwnerSilent: // that is a problem
