@@ -10,7 +10,7 @@ import (
 // Limits describes what a service can store. It determines what the webhook publishes, what the conformance suite tests, and the feature
 // table in the documentation. Set at least Types, DefaultTTL and Atomic.
 type Limits struct {
-	Types      []string          // supported record types, sorted; must include A, AAAA, CNAME and TXT
+	Types      []string          // supported record types, sorted; must include A
 	Missing    map[string]string // for commonly requested types that are not in Types, the reason why
 	ApexTypes  []string          // the subset of Types that is allowed at the zone apex; nil: all except CNAME and NS
 	Wildcard   bool              // whether the service stores and expands wildcards such as "*.example.org"
@@ -24,6 +24,9 @@ type Limits struct {
 	Atomic     Atomicity         // which changes the service applies atomically
 	MaxBatch   int               // changes in one request; 0: no fixed limit
 	Unshared   string            // why clusters cannot share names here; "": they can
+
+	// OwnersInCluster means that the ownership records are not in the service, so other clusters do not see them, and they can be lost.
+	OwnersInCluster bool
 
 	// OwnershipTTL is the TTL of ownership records, if external-dns's own provider cannot delete them with another one. 0: the view's TTL.
 	OwnershipTTL time.Duration

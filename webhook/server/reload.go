@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"syscall"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
@@ -70,8 +71,11 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	}
 
 	reusable := s.backends
-	if reopen {
+	if last := s.Configuration(); reopen || last != nil && last.ExternalDNS != f.ExternalDNS {
 		reusable = nil
+	}
+	s.opener.Wrap = func(view string, b backend.Backend) (backend.Backend, error) {
+		return s.withOwnershipRecords(f, view, b)
 	}
 	backends, err := s.opener.OpenAll(f.Views, reusable, s.metrics, s.log)
 	if err != nil {

@@ -119,9 +119,12 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	refused = slices.Concat(refused, besideAddresses, notOwned)
 	a.refused = append(a.refused, refused...)
 
+	var reclaimed []*endpoint.Endpoint
 	if a.comparesRecords {
 		kept := keptUnchanged(decided.Decisions, refused)
-		a.differences = append(a.differences, a.comparer.findDifferences(out, kept)...)
+		var differences []difference
+		differences, reclaimed = a.comparer.findDifferences(out, kept)
+		a.differences = append(a.differences, differences...)
 		a.handOver(out, kept)
 	}
 	for _, e := range out {
@@ -129,7 +132,10 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 		a.policies.addAddresses(v.Name, e)
 	}
-	a.separateFromForeign(out) // this is the last step, because it changes set identifiers
+	a.separateFromForeign(out) // these are the last steps, because they change set identifiers
+	for _, e := range reclaimed {
+		e.SetIdentifier += besideSuffix
+	}
 	respond(out)
 	return nil
 }

@@ -108,13 +108,16 @@ type comparer struct {
 }
 
 // findDifferences compares what external-dns requests with the existing records. kept are the names that stay as they are.
-func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept keptNames) (found []difference) {
+func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept keptNames) (found []difference, reclaimed []*endpoint.Endpoint) {
+	hasOwnersInCluster := slices.ContainsFunc(c.views.All, (*zones.View).HasOwnersInCluster)
 	for _, e := range requested {
-		if d, differs := c.differenceOf(e, kept); differs {
+		if hasOwnersInCluster && c.reclaims(e, kept) {
+			reclaimed = append(reclaimed, e)
+		} else if d, differs := c.differenceOf(e, kept); differs {
 			found = append(found, d)
 		}
 	}
-	return found
+	return found, reclaimed
 }
 
 // differenceOf compares a requested record with the existing records of its name. A record of another cluster, or without an owner,

@@ -98,7 +98,7 @@ func limits(c Config) backend.Limits {
 	const notSupported = "it is not supported by this backend"
 	missing := map[string]string{"DNAME": notSupported, "TLSA": notSupported}
 	for _, typ := range allTypes() {
-		missing[typ] = "the setting types says that the other webhook does not store it"
+		missing[typ] = "the other webhook does not store it, according to the setting types"
 	}
 	for _, typ := range c.Types {
 		delete(missing, typ)
@@ -111,7 +111,7 @@ func limits(c Config) backend.Limits {
 		ApexTypes: apexTypes,
 		Types:     c.Types,
 		Missing:   missing,
-		Wildcard:  true,
+		Wildcard:  c.Provider != "pihole",
 		SetIDs:    true,
 		Attrs:     []string{backend.AnyAttr},
 		Atomic:    backend.AtomicRRset,

@@ -16,14 +16,14 @@ import (
 // Config defines how to connect to the other webhook.
 type Config struct {
 	URL          string          `yaml:"url"          name:"url"           help:"URL of the other webhook, with its base path: http://host:port, https://host:port or unix:///path/of.sock." placeholder:"URL"`
-	Provider     string          `yaml:"provider"     name:"provider"      help:"Instead of url, the provider that external-dns itself serves as a webhook on this machine, which it always does at 127.0.0.1:8888. The chart starts the one of this name in its providers." placeholder:"NAME"`
+	Provider     string          `yaml:"provider"     name:"provider"      help:"Name of the provider. Without url, external-dns itself serves it as a webhook on this machine, which it always does at 127.0.0.1:8888. The chart starts the one of this name in its providers." placeholder:"NAME"`
 	Timeout      time.Duration   `yaml:"timeout"      name:"timeout"       help:"Longest wait for one answer." default:"10s"`
 	Username     string          `yaml:"username"     name:"username"      help:"User, if the other webhook requires one (HTTP Basic)." placeholder:"USER"`
 	Password     string          `yaml:"password"     name:"password"      help:"Password of the user." placeholder:"PASSWORD"`
 	PasswordFile string          `yaml:"passwordFile" name:"password-file" help:"File with the password, read for every request." placeholder:"FILE"`
 	TLS          clienttls.Files `yaml:"tls"          embed:""             prefix:"tls-"`
 	Cache        time.Duration   `yaml:"cache"        name:"cache"         help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
-	Types        []string        `yaml:"types"        name:"types"         help:"Record types that the other webhook stores and lists, if not all of A, AAAA, CNAME, MX, NAPTR, NS, PTR, SRV, TXT." placeholder:"TYPE"`
+	Types        []string        `yaml:"types"        name:"types"         help:"Record types that the other webhook stores and lists, if not all of A, AAAA, CNAME, MX, NAPTR, NS, PTR, SRV, TXT. Without TXT, the ownership records are stored in a ConfigMap. For the provider pihole, the default is A, AAAA, CNAME." placeholder:"TYPE"`
 }
 
 // providerURL is the URL of external-dns's own webhook server. It cannot be configured.
@@ -44,10 +44,7 @@ func (c Config) Places() []string {
 // Validate reports every invalid setting as a *setting.Error. It does not read files or connect.
 func (c Config) Validate() error {
 	var errs setting.Errors
-	switch want := wantURL(c.URL); {
-	case c.Provider != "" && c.URL != "":
-		errs.Add("provider", c.Provider, "set either url or provider, not both")
-	case c.Provider == "" && want != "":
+	if want := wantURL(c.URL); want != "" && (c.Provider == "" || c.URL != "") {
 		errs.Add("url", c.URL, want)
 	}
 	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache})
@@ -71,10 +68,8 @@ func (c Config) validateTypes(errs *setting.Errors) {
 			errs.Add(fmt.Sprintf("types[%d]", i), typ, "must be one of "+strings.Join(allTypes(), ", "))
 		}
 	}
-	for _, typ := range []string{"A", "AAAA", "CNAME", "TXT"} {
-		if len(c.Types) > 0 && !slices.Contains(c.Types, typ) {
-			errs.Add("types", strings.Join(c.Types, ", "), "must include "+typ+", which external-dns needs")
-		}
+	if len(c.Types) > 0 && !slices.Contains(c.Types, "A") {
+		errs.Add("types", strings.Join(c.Types, ", "), "must include A")
 	}
 }
 
@@ -102,14 +97,15 @@ func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" 
 
 func (c Config) withDefaults() Config {
 	c = setting.WithDefaults(c)
-	if len(c.Types) == 0 {
+	switch {
+	case len(c.Types) > 0:
+	case c.Provider == "pihole":
+		c.Types = []string{"A", "AAAA", "CNAME"}
+	default:
 		c.Types = allTypes()
 	}
 	c.Types = slices.Sorted(slices.Values(c.Types))
-	if c.Provider != "" {
-		c.URL = providerURL
-	}
-	c.URL = strings.TrimRight(c.URL, "/")
+	c.URL = strings.TrimRight(cmp.Or(c.URL, providerURL), "/")
 	return c
 }
 

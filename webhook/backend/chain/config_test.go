@@ -45,7 +45,8 @@ func TestValidate(t *testing.T) {
 		{"everything", chain.Config{URL: "https://dns.example.org", Timeout: time.Second, Cache: time.Minute, Username: "u", PasswordFile: "/p",
 			TLS: clienttls.Files{CAFile: "ca", CertFile: "c", KeyFile: "k"}, Types: []string{"TXT", "A", "AAAA", "CNAME"}}, nil},
 		{"a provider", chain.Config{Provider: "cloudflare"}, nil},
-		{"a provider and a URL", chain.Config{Provider: "cloudflare", URL: good}, []string{"provider"}},
+		{"a provider and a URL", chain.Config{Provider: "cloudflare", URL: good}, nil},
+		{"a provider and an invalid URL", chain.Config{Provider: "pihole", URL: "8889"}, []string{"url"}},
 		{"a provider over TLS", chain.Config{Provider: "cloudflare", TLS: clienttls.Files{CAFile: "ca"}}, []string{"tls"}},
 		{"nothing", chain.Config{}, []string{"url"}},
 		{"no scheme", chain.Config{URL: "127.0.0.1:8888"}, []string{"url"}},
@@ -62,7 +63,8 @@ func TestValidate(t *testing.T) {
 		{"half a certificate", chain.Config{URL: "https://host", TLS: clienttls.Files{CertFile: "c"}}, []string{"tls.keyFile"}},
 		{"TLS without https", chain.Config{URL: good, TLS: clienttls.Files{CAFile: "ca"}}, []string{"tls"}},
 		{"unknown type", chain.Config{URL: good, Types: []string{"A", "AAAA", "CNAME", "TXT", "a"}}, []string{"types[4]"}},
-		{"too few types", chain.Config{URL: good, Types: []string{"A"}}, []string{"types", "types", "types"}},
+		{"only addresses", chain.Config{URL: good, Types: []string{"A"}}, nil},
+		{"no addresses", chain.Config{URL: good, Types: []string{"TXT"}}, []string{"types"}},
 	} {
 		err := c.config.Validate()
 		if got := fields(err); !slices.Equal(got, c.want) {

@@ -43,12 +43,6 @@ func Run(ctx context.Context, in *commandline.Invocation, f *config.File, stdout
 	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(nil)) {
 		fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 	}
-	for _, v := range f.Views {
-		if backendkind.ProviderOf(v.Backend.Settings) == "pihole" && f.ExternalDNS.Registry == "txt" {
-			fmt.Fprintf(stdout, "WARNING: view %s: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with "+
-				"external-dns's registry noop and policy upsert-only (docs/guides/home-lab.md)\n", v.Name)
-		}
-	}
 	if err := checkAccess(ctx, f, stdout); err != nil {
 		return err
 	}

@@ -205,12 +205,10 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 	}
 }
 
-func TestCheckWarnsAboutPiholeWithTheTXTRegistry(t *testing.T) {
+func TestCheckAcceptsPiholeWithEachRegistry(t *testing.T) {
 	const views = "views: [{name: lan, zones: [example.org], backend: {chain: {provider: pihole}}}]\n"
-	for registry, wantWarning := range map[string]bool{"txt": true, "noop": false} {
-		got, err := checked(t, views+"externalDNS: {registry: "+registry+"}")
-		gotWarning := strings.Contains(got, "WARNING: view lan: Pi-hole")
-		if err != nil || gotWarning != wantWarning {
+	for _, registry := range []string{"txt", "noop"} {
+		if got, err := checked(t, views+"externalDNS: {registry: "+registry+"}"); err != nil || strings.Contains(got, "WARNING") {
 			t.Errorf("%s: %v\n%s", registry, err, got)
 		}
 	}

@@ -1,12 +1,9 @@
 package doctor
 
 import (
-	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
-	"github.com/spokedns/spokedns/webhook/server/backendkind"
 )
 
 // noFlagAdvice is the advice of a result that suggests no fix.
@@ -27,17 +24,10 @@ func (d *doctor) checkFlags(r *report) {
 		r.add(skipped, "flags", "single names are not compared with these flags, because --url selects a webhook that has its own", "")
 	}
 	for _, effect := range selection.SideEffects() {
-		if d.isIntended(effect.Flag) {
+		if strings.HasPrefix(effect.Flag, "--policy=") { // it protects records, so it is no mistake
 			r.add(passed, "flags", effect.String(), noFlagAdvice)
 		} else {
 			r.add(warning, "flags", effect.String(), "unless that is intended, change the flag (in the chart: webhook.externalDNS)")
 		}
 	}
-}
-
-// isIntended reports whether a flag with a side effect is evidently no mistake. A policy protects records, and a service without TXT
-// records only works without ownership records.
-func (d *doctor) isIntended(flag string) bool {
-	lacksText := func(v config.View) bool { return !backendkind.Opened{View: v}.StoresText() }
-	return strings.HasPrefix(flag, "--policy=") || flag == "--registry=noop" && slices.ContainsFunc(d.file.Views, lacksText)
 }

@@ -12,7 +12,7 @@ func TestDeliberateFlagsAreNoProblem(t *testing.T) {
 	}{
 		{"memory: {}", "--policy=upsert-only", passed},
 		{"memory: {}", "--policy=create-only", passed},
-		{"chain: {provider: pihole}", "--policy=upsert-only --registry=noop", passed},
+		{"chain: {provider: pihole}", "--policy=upsert-only --registry=txt", passed},
 		{"memory: {}", "--policy=sync --registry=noop", warning},
 		{"memory: {}", "--policy=sync --dry-run", warning},
 	} {

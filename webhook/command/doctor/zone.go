@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/ownerstore"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/delegation"
@@ -29,7 +30,7 @@ func (z *zone) check(ctx context.Context) {
 	z.checkZoneKind()
 	z.checkDelegation(ctx)
 	switch {
-	case !z.StoresText():
+	case ownerstore.IsNeeded(z.Limits()):
 		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")
 	case !z.Write && !z.TryWrite:
 		z.add(skipped, "write", "add --write to test the permission to change records", "")

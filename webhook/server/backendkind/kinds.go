@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
 	"github.com/spokedns/spokedns/webhook/backend/gandi"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/backend/ownerstore"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
 	"github.com/spokedns/spokedns/webhook/backend/zonefile"
@@ -42,10 +43,14 @@ type Memory struct {
 
 // limitsOf returns the limits of a backend without opening it, because its keys may be missing.
 func limitsOf(settings config.Settings) backend.Limits {
-	if s, ok := settings.(interface{ Limits() backend.Limits }); ok {
-		return s.Limits()
+	s, ok := settings.(interface{ Limits() backend.Limits })
+	switch {
+	case !ok:
+		return memory.Everything()
+	case ownerstore.IsNeeded(s.Limits()):
+		return ownerstore.Limits(s.Limits())
 	}
-	return memory.Everything()
+	return s.Limits()
 }
 
 // Validate implements config.Settings.
@@ -129,6 +134,8 @@ type Opener struct {
 	AssumeEmpty bool            // replace backends that cannot be opened by empty zones in memory
 	// Replace, if set, returns the backend of each view instead of the one in its settings.
 	Replace func(config.View) backend.Backend
+	// Wrap, if set, returns what OpenAll uses instead of the backend that it has opened for a view.
+	Wrap func(view string, b backend.Backend) (backend.Backend, error)
 }
 
 // Open creates the backend of a view. It does no network I/O.

@@ -48,9 +48,6 @@ func (o Opened) ZoneKindSetting() string {
 	return ""
 }
 
-// StoresText reports whether the service can store TXT records. The protocol of providers does not tell that.
-func (o Opened) StoresText() bool { return ProviderOf(o.View.Backend.Settings) != "pihole" }
-
 // PropagationTime returns how long the name servers of the service may need for a change. It is less than the timeout of helm test.
 func (o Opened) PropagationTime() time.Duration {
 	switch o.View.Backend.Kind {

@@ -60,7 +60,7 @@ func (z *zone) checkOwners() {
 		z.add(Passed, "owners", "several clusters share "+describe(slices.Collect(maps.Keys(shared))), "")
 	}
 	isReported := z.NotReady != "" || z.has(problem.HeartbeatFailed) || z.has(problem.OwnerIDInUse)
-	if z.Cluster != nil && !z.content.View.Local && !isReported {
+	if z.Cluster != nil && z.content.View.HasHeartbeats() && !isReported {
 		z.checkHeartbeat(z.content.Shared.Installations()[registry.Owner()], z.Snapshot.NamesByOwner(z.content)[registry.Owner()] > 0)
 	}
 }

@@ -66,6 +66,9 @@ func (b *Backend) Limits() backend.Limits { return b.source.Limits() }
 // IsPublic implements backend.Audience.
 func (b *Backend) IsPublic(zone string) bool { return backend.IsPublic(b.source, zone) }
 
+// IsManual implements backend.Witness.
+func (b *Backend) IsManual(key backend.Key) bool { return backend.IsManual(b.source, key) }
+
 // List implements backend.Backend.
 func (b *Backend) List(ctx context.Context, name string) ([]backend.RRset, error) {
 	z, err := b.zone(ctx, name)

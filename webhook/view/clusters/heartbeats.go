@@ -152,12 +152,12 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		if content.Failed {
 			continue
 		}
-		if clusterErr != nil && !content.View.Local {
+		if clusterErr != nil && content.View.HasHeartbeats() {
 			h.note(ctx, content.ViewZone, problem.HeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
 			continue
 		}
 		domain := ""
-		if wantsHeartbeat && !content.View.Local { // no other cluster reads a local view
+		if wantsHeartbeat && content.View.HasHeartbeats() {
 			domain = h.domainFor(content, snapshot, mayCreate)
 		}
 		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, domain)

@@ -2,6 +2,7 @@ package zones
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,6 +44,15 @@ func (v *View) ClampAdjusted(ttl time.Duration) time.Duration {
 		return v.Backend.Limits().Clamp(ttl)
 	}
 	return v.Clamp(ttl)
+}
+
+// HasOwnersInCluster reports whether the ownership records of the view are stored in the cluster instead of its zones.
+func (v *View) HasOwnersInCluster() bool { return v.Backend.Limits().OwnersInCluster }
+
+// HasHeartbeats reports whether other clusters could read a heartbeat in the zones of the view.
+func (v *View) HasHeartbeats() bool {
+	limits := v.Backend.Limits()
+	return !v.Local && !limits.OwnersInCluster && slices.Contains(limits.Types, endpoint.RecordTypeTXT)
 }
 
 // Views are the views of a configuration.
