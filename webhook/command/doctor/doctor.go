@@ -79,6 +79,13 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return found.write(stdout, opts.Output)
 	}
 	webhookPod, err := opts.Locate(ctx, in, like, opts.Namespace)
+	if problems, isAlone := pod.LoneIPController(ctx, err); isAlone {
+		found := &report{}
+		if found.addProblems(problems); len(problems) == 0 {
+			found.add(passed, "target", "ipcontroller runs without a webhook, and reports no problem", "")
+		}
+		return found.write(stdout, opts.Output)
+	}
 	if err != nil {
 		return err
 	}

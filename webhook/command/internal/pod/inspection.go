@@ -53,6 +53,7 @@ func (p *Pod) Problems(ctx context.Context) []Problem {
 	in.checkConditions(ctx)
 	in.checkMonitoring(ctx)
 	in.checkLog(ctx)
+	in.checkSites(ctx, pods)
 	if unread := slices.Compact(slices.Sorted(slices.Values(in.unread))); len(unread) > 0 {
 		in.add("release", Problem{Severity: Unchecked, Message: "these cannot be listed from this computer: " + strings.Join(unread, ", ")})
 	}

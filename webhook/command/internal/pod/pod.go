@@ -107,7 +107,8 @@ func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) erro
 			return fmt.Errorf("no webhook runs, because %s. Fix: %s", problems[0].Message, problems[0].Fix)
 		}
 	}
-	return fmt.Errorf("%w; check the installation with `helm list -A`, or set --context, --namespace or --pod", errNotInstalled)
+	err := fmt.Errorf("%w; check the installation with `helm list -A`, or set --context, --namespace or --pod", errNotInstalled)
+	return noWebhookError{err, api, namespace}
 }
 
 // newPod returns the first of some replicas.
