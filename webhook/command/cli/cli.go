@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/doctor"
 	"github.com/spokedns/spokedns/webhook/command/explain"
 	"github.com/spokedns/spokedns/webhook/command/list"
+	"github.com/spokedns/spokedns/webhook/command/pihole"
 	"github.com/spokedns/spokedns/webhook/command/plan"
 	"github.com/spokedns/spokedns/webhook/command/takeover"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -101,6 +102,8 @@ func run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return explain.Run(ctx, version, args, stdout, stderr)
 	case "confirm":
 		return confirm.Run(ctx, version, args, stdin, stdout, stderr)
+	case "serve-pihole": // only the chart runs it, so the overview omits it
+		return pihole.Run(ctx, args, stdout, stderr)
 	default:
 		commands := []string{"confirm", "convert", "demo", "doctor", "explain", "list", "plan", "takeover", "help", "version"}
 		return fmt.Errorf("%q is not a command%s", command, spelling.Suggest(command, commands))
