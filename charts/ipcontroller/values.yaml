@@ -23,8 +23,8 @@ image:
 # Secrets with registry credentials.
 imagePullSecrets: []
 
-# Number of replicas. One leads, the others are on standby.
-replicas: 2
+# Number of replicas. One leads, the others are on standby. Default: 2, or 1 with hostNetwork, where each replica needs a node of its own.
+replicas: null
 
 # ConfigMap for the addresses, in the release's namespace.
 configMap: spokedns-wan-ip

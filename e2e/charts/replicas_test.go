@@ -73,3 +73,18 @@ func TestANewPodIsReadyBeforeTheOldOneEnds(t *testing.T) {
 		}
 	}
 }
+
+// Two pods with hostNetwork cannot share a node, because both need its ports.
+func TestHostNetworkNeedsOnlyOneNode(t *testing.T) {
+	for _, chart := range []string{"ipcontroller", "zonecontroller"} {
+		for set, want := range map[string]int32{"hostNetwork=false": 2, "hostNetwork=true": 1, "hostNetwork=true,replicas=3": 3} {
+			r := render(t, chartDir(t, chart), "testdata/"+chart+"/least.yaml", "--set", set)
+			d := get[appsv1.Deployment](r, "Deployment", "edge-"+chart).Spec
+			update := d.Strategy.RollingUpdate
+			stopsFirst := update != nil && update.MaxSurge.String() == "0" && update.MaxUnavailable.String() == "1"
+			if *d.Replicas != want || stopsFirst != d.Template.Spec.HostNetwork {
+				t.Errorf("%s with %s: got %d replicas and the strategy %v, want %d", chart, set, *d.Replicas, d.Strategy, want)
+			}
+		}
+	}
+}

@@ -6,7 +6,11 @@ metadata:
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ .Values.replicas | default (ternary 1 2 .Values.hostNetwork) }}
+  {{- if .Values.hostNetwork }}
+  # A new pod needs the ports of an old one, unless a node is free.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "zonecontroller.selector" . | nindent 6 }}
