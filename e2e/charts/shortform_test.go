@@ -204,6 +204,18 @@ func TestCoreDNSForwardsOnlyItsZones(t *testing.T) {
 }
 
 // Helm renders the files of a chart in an order of its own.
+func TestNoHostGetsANameInAReverseZone(t *testing.T) {
+	r := render(t, chartDir(t, "webhook"), valuesFile(t, `global: {spokednsRegistry: r}
+zones: [0.10.In-Addr.Arpa., example.org, d.f.ip6.arpa]
+backend: {coredns: {}}
+coredns: {service: {type: ClusterIP, externalIPs: [10.0.0.11]}}`))
+	pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec
+	text := strings.Join(container(t, pod, "external-dns").Args, " ") + get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["Corefile"]
+	if got := submatches(`(?:Namespace}}|edge-webhook-dns\.dns)\.([-\w.]+)`, text); !slices.Equal(got, []string{"example.org", "example.org"}) {
+		t.Errorf("load balancers and the server get names in %q:\n%s", got, text)
+	}
+}
+
 func TestEachFileExpandsTheValuesFirst(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(chartDir(t, "webhook"), "templates", "[^_]*"))
 	if err != nil || len(files) == 0 {

@@ -1,6 +1,11 @@
 {{- /* The name of CoreDNS's Service. */ -}}
 {{- define "webhook.coreDNSName" -}}{{ include "webhook.fullname" . }}-dns{{- end }}
 
+{{- /* "true" for a zone of reverse lookups. No host gets a name there, because its address would then resolve to that name, too. */ -}}
+{{- define "webhook.isReverseZone" -}}
+{{- if regexMatch `(?i)(^|\.)(in-addr|ip6)\.arpa\.?$` (toString .) -}}true{{- end -}}
+{{- end }}
+
 {{- /* Replaces a view's backend coredns with the files that the pod's CoreDNS reads, and sets .root.coreDNS. */ -}}
 {{- define "webhook.expandCoreDNS" -}}
 {{- if and (kindIs "map" .view.backend) (hasKey .view.backend "coredns") -}}

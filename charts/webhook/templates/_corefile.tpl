@@ -31,7 +31,7 @@
     loadbalance
     # Resolvers keep the parent zone's delegation, because the name in this zone's NS record can be missing.
     minimal
-    {{- with $.Values.coredns.service.externalIPs }}
+    {{- with and (not (include "webhook.isReverseZone" $zone)) $.Values.coredns.service.externalIPs }}
     # external-dns only gives the server's own name to a load balancer, and BIND drops the glue record of a missing name.
     hosts /dev/null {
         {{- range . }}

@@ -137,7 +137,11 @@ externalDNS that differ from their defaults are kept. */ -}}
 {{- end -}}
 {{- if not $given.fqdnTemplate -}}
 {{- $names := list -}}
-{{- range .root.Values.zones -}}{{- $names = append $names (print "{{.Name}}.{{.Namespace}}." (lower . | trimSuffix ".")) -}}{{- end -}}
+{{- range .root.Values.zones -}}
+{{- if not (include "webhook.isReverseZone" .) -}}
+{{- $names = append $names (print "{{.Name}}.{{.Namespace}}." (lower . | trimSuffix ".")) -}}
+{{- end -}}
+{{- end -}}
 {{- /* In external-dns v0.20, .Kind is empty. */ -}}
 {{- $isLoadBalancer := `and (eq (printf "%T" .) "*v1.Service") (eq .Spec.Type "LoadBalancer")` -}}
 {{- $_ := set $added "fqdnTemplate" (printf `{{if %s}}%s{{end}}` $isLoadBalancer (join "," $names)) -}}
