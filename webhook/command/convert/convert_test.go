@@ -439,9 +439,14 @@ func TestConversions(t *testing.T) {
 			want:       []string{"NOT CONVERTED", "The path in AWS_SHARED_CREDENTIALS_FILE cannot be read"},
 			incomplete: true,
 		},
-		"Pi-hole": {
-			manifests:  plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
+		"two providers of external-dns": {
+			manifests:  plain("a", "--provider=cloudflare") + plain("b", "--provider=pdns --pdns-api-key=HIDDEN"),
 			want:       []string{"NOT CONVERTED", "only one of external-dns's providers"},
+			incomplete: true,
+		},
+		"two Pi-holes": {
+			manifests:  plain("a", "--provider=pihole --pihole-server=http://a") + plain("b", "--provider=pihole --pihole-server=http://b"),
+			want:       []string{"NOT CONVERTED", "one set of flags"},
 			incomplete: true,
 		},
 	} {

@@ -97,6 +97,40 @@ func TestPiholeKeepsItsAPI(t *testing.T) {
 	}
 }
 
+func TestPiholeJoinsAnInstanceWithOwnershipRecords(t *testing.T) {
+	for _, c := range []struct{ ofPihole, ofCloudflare, wantNote string }{
+		{"upsert-only", "sync", "names now leave with their objects"},
+		{"sync", "sync", "made by hand now stay"},
+		{"sync", "upsert-only", "deletes no name"},
+	} {
+		pihole := plain("lan", "--provider=pihole --registry=noop --pihole-password=HIDDEN --policy="+c.ofPihole)
+		cloudflare := plain("public", "--provider=cloudflare --txt-owner-id=home --txt-prefix=k8s. --policy="+c.ofCloudflare)
+		for _, manifests := range []string{pihole + cloudflare, cloudflare + pihole} {
+			got, err := converted(t, manifests)
+			if err != nil || strings.Contains(got, "takeover") || strings.Contains(got, "HIDDEN") {
+				t.Errorf("%+v: error %v:\n%s", c, err, got)
+			}
+			for _, want := range []string{
+				"policy:" + c.ofCloudflare, "registry:txt", "txtOwnerId:home", "txtPrefix:k8s.", "provider:pihole", "provider:cloudflare", c.wantNote,
+			} {
+				if !strings.Contains(got, want) {
+					t.Errorf("%+v: missing %q:\n%s", c, want, got)
+				}
+			}
+		}
+	}
+
+	cloudflare := plain("public", "--provider=cloudflare")
+	for want, manifests := range map[string]string{
+		"--policy is create-only": cloudflare + plain("lan", "--provider=pihole --registry=noop --policy=create-only"),
+		"beside another provider": withImage(publicImage+"v0.21.0", plain("lan", "--provider=pihole --registry=noop")) + cloudflare,
+	} {
+		if got, err := converted(t, manifests); err == nil || !strings.Contains(got, want) {
+			t.Errorf("want %q: error %v:\n%s", want, err, got)
+		}
+	}
+}
+
 func TestOnlyTheInstanceThatDiffersIsReported(t *testing.T) {
 	for _, flag := range []string{"--registry=noop", "--policy=upsert-only", "--managed-record-types=TXT"} {
 		got, _ := converted(t, plain("a", inMemoryFlags)+plain("b", inMemoryFlags+flag)+plain("c", inMemoryFlags))

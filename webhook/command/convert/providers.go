@@ -28,7 +28,7 @@ func (in *instance) convertBuiltInProvider() tree {
 		in.problem("The chart has no --provider=%s. Use the service's webhook (docs/backends/services.md).", in.provider)
 	}
 	entry := in.providerEntry(in.Container, in.env)
-	if in.provider == "pihole" {
+	if in.isPihole() {
 		in.convertPiholeVersion(entry)
 	}
 	// The provider takes its own flags, such as --pdns-server, and the general ones for TLS, zones and batches.
@@ -66,14 +66,15 @@ func (in *instance) addProviderFlag(entry tree, flag string) {
 // addProvider adds one of external-dns's providers to the values, and returns its name. Instances with the same settings share it.
 func (in *instance) addProvider(entry tree) (name string) {
 	in.providerSettings = maps.Clone(entry)
-	hasProvider := func(other *instance) bool { return other.providerSettings != nil }
+	// The chart gives Pi-hole's provider another port than the others.
+	hasProvider := func(other *instance) bool { return other.providerSettings != nil && other.isPihole() == in.isPihole() }
 	firstWithProvider := in.instances[slices.IndexFunc(in.instances, hasProvider)] // possibly this instance itself
 	switch {
 	case firstWithProvider == in:
 		in.values.set("providers."+in.provider, entry)
 	case firstWithProvider.provider != in.provider || !reflect.DeepEqual(firstWithProvider.providerSettings, entry):
-		in.problem("--provider=%s: a release can have only one of external-dns's providers, with one set of flags and credentials, so %s.",
-			in.provider, ownRelease)
+		in.problem("--provider=%s: a release can have only one of external-dns's providers besides Pi-hole's, "+
+			"each with one set of flags and credentials, so %s.", in.provider, ownRelease)
 		return "missing-" + in.provider // the chart refuses this, so that the view cannot use the other instance's credentials
 	}
 	for _, zone := range in.scope.zones {

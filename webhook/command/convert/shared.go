@@ -41,6 +41,7 @@ func (c *conversion) convertSharedSettings() {
 			dns.add("sources", source)
 		}
 	}
+	c.givePiholeAnOwner()
 	c.convertOwnership(dns)
 	registries := c.takeFromAll("registry", "The values have the first one. Unless that suits both DNS services", "txt")
 	dns.set("registry", registries[0])
