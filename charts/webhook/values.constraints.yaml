@@ -35,7 +35,7 @@ config:
 providers:
   propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}
   additionalProperties:
-    type: object
+    type: [object, "null"]
     additionalProperties: false
     dependencies: {port: [image]}
     properties:

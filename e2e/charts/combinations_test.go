@@ -25,7 +25,7 @@ func overlayFile(name string) string {
 
 // Every example, and every variant of one, is rendered with every values file that can be added.
 func TestExamplesWorkInCombination(t *testing.T) {
-	variants := []string{exampleFile("home-lab/pihole")}
+	variants := []string{piholeAlone}
 	for file, e := range expectedAnswers() {
 		if e.base != "" {
 			variants = append(variants, exampleFile(e.base)+","+exampleFile(file))

@@ -46,9 +46,11 @@ func expectedAnswers() map[string]example {
 		"changing-address": {zone: "home.example.org", want: views{"public": publicAt(site)}},
 		"duckdns":          {},
 		"dynamic-dns":      {want: views{"default": everythingAt(site).without("payroll").with(answers{"home": site})}},
-		"home-lab":         {want: views{"public": publicAt(site), "internal": ownAddresses()}},
+		"home-lab": { // Pi-hole has no wildcards, MX or TXT records
+			want: views{"public": publicAt(site), "internal": ownAddresses().without("*.preview", foreignMX, "_dmarc")},
+		},
 		"home-lab/adguard": {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
-		"home-lab/pihole":  {want: views{"internal": ownAddresses()}},
+		"home-lab/unifi":   {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"k8s-gateway": { // like k8s_gateway, it does not read external-dns.kubernetes.io/hostname
 			want: views{"default": ownAddresses().without("status", "mqtt", "db").with(loadBalancers)},
 		},

@@ -18,6 +18,9 @@ import (
 // exitChangesPlanned is the exit status of a plan that has changes.
 const exitChangesPlanned = 2
 
+// piholeAlone are the values of a release for Pi-hole without ownership records.
+const piholeAlone = "testdata/examples/pihole-alone.yaml"
+
 func exampleFile(name string) string {
 	return filepath.Join(stack.Root(), "charts", "spokedns", "examples", name+".yaml")
 }
@@ -39,7 +42,8 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 		azure + exampleFile("environments/azure/production"):  {"public-ingress.example.org", "203.0.113.10"},
 		home: {"hello.example.org", "93.184.215.14"},
 		home + "," + exampleFile("home-lab/adguard"): {"hello.example.org", "93.184.215.14"},
-		exampleFile("home-lab/pihole"):               {"hello.example.org", " 10."}, // any address in 10.0.0.0/8
+		home + "," + exampleFile("home-lab/unifi"):   {"hello.example.org", "93.184.215.14"},
+		piholeAlone: {"hello.example.org", " 10."}, // any address in 10.0.0.0/8
 	} {
 		t.Run(caseName(values), func(t *testing.T) {
 			text, err := manifest(t, dir, values)
@@ -59,8 +63,11 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 				t.Errorf("want %v:\n%s", want, out)
 			}
 
-			// The home lab has a second provider for its LAN, which the webhook reaches by URL.
-			if strings.HasPrefix(values, home) {
+			// The home lab's variants have an image for the LAN instead of Pi-hole's provider, which the webhook reaches by URL.
+			if strings.HasPrefix(values, home+",") {
+				if strings.Contains(text, "pihole") {
+					t.Errorf("the release still has Pi-hole:\n%s", text)
+				}
 				lan := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-lan")
 				port := wordAfter(config, "url: http://127.0.0.1:")
 				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: port}) {
@@ -131,20 +138,19 @@ func TestAnEnvironmentCanReplaceABackend(t *testing.T) {
 }
 
 func TestHomeLabMistakesAreReported(t *testing.T) {
-	const pihole = "providers.pihole: Pi-hole cannot store ownership records"
 	expectRejected(t, "spokedns", exampleFile("home-lab"), []wrong{
-		{`webhook.providers.pihole={}`, pihole},
+		{`webhook.providers.pihole.args=["--pihole-api-version=5"]`, "API version 5: must be 6"},
+		{`webhook.providers.pihole.port=8889`, "image"},
+		{`webhook.providers.pihole=null`, `"pihole": is not in providers`},
+		{`webhook.providers.civo={}`, "port 8888 is already used by providers.civo"},
 		{`webhook.providers.adguard={"image":"a"}`, "such as 8889, as providers.adguard.port"},
 		{`webhook.config.views.public.name="other"`, "name"},
 		{`webhook.config.views.public.backend.chain.provider="x"`, "config.views[public].backend.chain.provider"},
 	})
 	dir := chartDir(t, "spokedns")
-	for registry, wantWarning := range map[string]bool{"txt": true, "noop": false} {
-		got := notes(t, "edge", dir, "--dry-run=client", "--values", exampleFile("home-lab/pihole"),
-			"--set", "webhook.externalDNS.txtOwnerId=a,webhook.externalDNS.registry="+registry)
-		warned := strings.Contains(got, "WARNING: "+pihole)
-		if warned != wantWarning {
-			t.Errorf("registry %s:\n%s", registry, got)
+	for _, values := range []string{exampleFile("home-lab"), piholeAlone} {
+		if got := notes(t, "edge", dir, "--dry-run=client", "--values", values); strings.Contains(strings.ToLower(got), "hole") {
+			t.Errorf("%s: the notes warn of Pi-hole:\n%s", values, got)
 		}
 	}
 }

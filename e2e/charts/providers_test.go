@@ -79,6 +79,53 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 	}
 }
 
+// providerRelease renders providers, of which one view uses the given chain. It returns the pod and the webhook's configuration.
+func providerRelease(t *testing.T, providers, chain string) (_ corev1.PodSpec, config string) {
+	t.Helper()
+	r := render(t, chartDir(t, "webhook"), valuesFile(t, shortValues+"backend: {chain: "+chain+"}\nproviders: "+providers))
+	pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec
+	return pod, get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+}
+
+func TestPiholeGetsAFreePortBesideAnotherProvider(t *testing.T) {
+	for others, port := range map[string]string{
+		"":                          "",
+		"a: {image: a, port: 8889}": "",
+		"cloudflare: {}":            "8886",
+		"a: {image: a}":             "8886",
+		"civo: {}, a: {image: a, port: 8885}, b: {image: b, port: 8886}": "8884",
+	} {
+		pod, config := providerRelease(t, `{pihole: {args: ["--pihole-server=http://pi.hole"]}, `+others+"}", "{provider: pihole}")
+		image, args := container(t, pod, "external-dns").Image, []string{"--webhook-server", "--provider=pihole"}
+		if port != "" {
+			image, args = container(t, pod, "webhook").Image, []string{"serve-pihole", "--listen=127.0.0.1:" + port}
+		}
+		c := container(t, pod, "provider-pihole")
+		if c.Image != image || !slices.Equal(c.Args[:2], args) || !slices.Contains(c.Args, "--pihole-server=http://pi.hole") {
+			t.Errorf("beside %q: got %s %q, want %s %q", others, c.Image, c.Args, image, args)
+		}
+		if got := strings.Join(submatches(`url: http://127.0.0.1:(\d+)`, config), ""); got != port || !strings.Contains(config, "provider: pihole") {
+			t.Errorf("beside %q: want the provider's name and the port %q:\n%s", others, port, config)
+		}
+	}
+}
+
+func TestImagesWithoutTXTRecordsNeedNoSetting(t *testing.T) {
+	const opnsense = "ghcr.io/crutonjohn/external-dns-opnsense-webhook:v1"
+	for _, c := range []struct{ provider, chain, want string }{
+		{"image: " + opnsense, "", "A"},
+		{"port: 8889, image: " + opnsense, "", "A"},
+		{"image: " + opnsense, "types: [A, AAAA]", "A AAAA"},
+		{"image: renanqts/external-dns-openwrt-webhook", "", "A CNAME"},
+		{"image: ghcr.io/another/external-dns-opnsense-webhook:v1", "", ""},
+	} {
+		_, config := providerRelease(t, "{lan: {"+c.provider+"}}", "{provider: lan, "+c.chain+"}")
+		if got := strings.Join(submatches(`(?m)- ([A-Z]+)$`, config), " "); got != c.want {
+			t.Errorf("%+v: got the types %q:\n%s", c, got, config)
+		}
+	}
+}
+
 func TestWrongProvidersAreRefused(t *testing.T) {
 	view := func(chain string) string {
 		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":` + chain + `},"rules":[{"action":"keep"}]}]`

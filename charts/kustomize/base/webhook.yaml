@@ -373,7 +373,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spo
 subjects:
   - {kind: ServiceAccount, name: spokedns-webhook, namespace: dns}
 ---
-# The Lease of the leader, which also stores blocked deletions across restarts.
+# The Lease of the leader, which also stores blocked deletions across restarts, and the owners of records in services without TXT records.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -387,6 +387,7 @@ metadata:
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [spokedns-webhook], verbs: [get, update]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [spokedns-webhook-owners], verbs: [get, create, patch]}
 ---
 # Events on its own pod.
 apiVersion: rbac.authorization.k8s.io/v1

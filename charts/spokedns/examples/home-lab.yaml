@@ -1,28 +1,21 @@
-# A home lab (docs/guides/home-lab.md). Cloudflare has the public names, with the WAN address that ipcontroller detects. UniFi has all
+# A home lab (docs/guides/home-lab.md). Cloudflare has the public names, with the WAN address that ipcontroller detects. Pi-hole has all
 # names, with the addresses of their Gateways.
 global: {spokednsRegistry: registry.example.org/spokedns}
 install: {ipcontroller: true}
+ipcontroller: {replicas: 1} # one node needs no standby
 webhook:
   externalDNS:
     sources: [gateway-httproute, ingress, service]
     txtOwnerId: home
   providers:
-    cloudflare:
-      args: [--domain-filter=example.org] # add --cloudflare-proxied for Cloudflare's proxy
-      env: [{name: CF_API_TOKEN, valueFrom: {secretKeyRef: {name: cloudflare, key: token}}}]
-    lan:
-      image: ghcr.io/home-operations/external-dns-unifi-webhook:TAG
-      port: 8889 # the provider cloudflare uses 8888
-      env:
-        - {name: UNIFI_HOST, value: "https://192.168.1.1"}
-        - {name: UNIFI_API_KEY, valueFrom: {secretKeyRef: {name: unifi, key: key}}}
-        - {name: SERVER_PORT, value: "8889"}
-        - {name: HEALTH_SERVER_ADDR, value: ":8081"}
+    pihole:
+      args: ["--pihole-server=http://192.168.1.2"]
+      env: [{name: EXTERNAL_DNS_PIHOLE_PASSWORD, valueFrom: {secretKeyRef: {name: pihole, key: password}}}]
   config:
     views:
       public:
         zones: [example.org]
-        backend: {chain: {provider: cloudflare}}
+        backend: {cloudflare: {secretName: cloudflare}}
         rules: # set your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
@@ -31,7 +24,7 @@ webhook:
           - {action: drop}
       internal:
         zones: [example.org]
-        backend: {chain: {provider: lan}}
+        backend: {chain: {provider: pihole}}
         rules: [{action: keep}]
     targets:
       site: {wanIP: {}}

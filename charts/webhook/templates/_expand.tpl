@@ -11,6 +11,7 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- include "webhook.rejectMisplaced" . -}}
 {{- $_ := set .Values "config" (deepCopy (.Values.config | default dict)) -}}
 {{- $_ := set .Values "externalDNS" (deepCopy .Values.externalDNS) -}}
+{{- include "webhook.omitReplacedProviders" . -}}
 {{- $_ := set . "coreDNS" dict -}}
 {{- $_ := set . "longForm" (include "webhook.expandShortForm" .) -}}
 {{- include "webhook.expandDryRun" . -}}
@@ -27,6 +28,7 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- end -}}
 {{- end -}}
 {{- include "webhook.limitProviders" . -}}
+{{- include "webhook.movePihole" . -}}
 {{- if and .coreDNS (eq $count 1) -}}
 {{- /* Nobody else writes these zones, and each new pod builds them again. So they need no unique owner. */ -}}
 {{- $_ := set .Values.externalDNS "txtOwnerId" (.Values.externalDNS.txtOwnerId | default .Release.Name) -}}

@@ -69,8 +69,6 @@ other images. Some of these use the webhook's port for health checks, and contin
 {{- with get $ports $port -}}
 {{- if or $provider.image (get $root.Values.providers .).image -}}
 {{- fail (printf "providers.%s: port %s is already used by providers.%s; set another port, such as 8889, as providers.%s.port and for its image, usually as SERVER_PORT in env (docs/backends/services.md)" $name $port . (ternary . $name (empty $provider.image))) -}}
-{{- else if has "pihole" (list $name .) -}}
-{{- fail (include "webhook.pihole" $root) -}}
 {{- end -}}
 {{- fail (printf "providers.%s: port %s is already used by providers.%s; external-dns's own providers have no other port, so install one of them in a second release" $name $port .) -}}
 {{- end -}}
@@ -78,8 +76,11 @@ other images. Some of these use the webhook's port for health checks, and contin
 {{- if eq (empty $provider.image) $.own }}
 {{- $args := $provider.args | default list }}
 {{- $env := include "webhook.providerEnv" (dict "root" $root "name" $name "provider" $provider) | fromJsonArray }}
+{{- $isServedByUs := and $.own $provider.port }}
 {{- if $.own }}
 {{- $args = concat (include "webhook.providerArgs" (dict "root" $root "name" $name) | fromYamlArray) $args }}
+{{- end }}
+{{- if and $.own (not $isServedByUs) }}
 {{- $env = prepend $env (dict "name" "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE" "value" "0") }}
 {{- $timeout := "EXTERNAL_DNS_WEBHOOK_PROVIDER_WRITE_TIMEOUT" }}
 {{- $given := false }}
@@ -91,6 +92,11 @@ other images. Some of these use the webhook's port for health checks, and contin
 - name: provider-{{ $name }}
   {{- if $.own }}
   restartPolicy: Always
+  {{- end }}
+  {{- if $isServedByUs }}
+  image: {{ include "webhook.image" $root }}
+  imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+  {{- else if $.own }}
   image: {{ include "webhook.externalDNSImage" $root }}
   imagePullPolicy: {{ $root.Values.externalDNS.image.pullPolicy }}
   {{- else }}
@@ -108,7 +114,7 @@ other images. Some of these use the webhook's port for health checks, and contin
   envFrom:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- if $.own }}
+  {{- if and $.own (not $isServedByUs) }}
   livenessProbe:
     httpGet: {path: /healthz, port: 7980}
     periodSeconds: 10
@@ -141,7 +147,8 @@ timeout. Helm can only parse a duration by adding it to a date. */ -}}
 {{- mul 30 $seconds }}s
 {{- end }}
 
-{{- /* Flags of external-dns as a server of a provider. It requires a source and a policy, but uses neither. */ -}}
+{{- /* Flags of external-dns as a server of a provider. It requires a source and a policy, but uses neither. Only Pi-hole's provider can
+have a port, and then runs in the webhook's program. */ -}}
 {{- define "webhook.providerArgs" -}}
 {{- $elsewhere := dict "provider" "the name in providers" "source" "externalDNS.sources" "registry" "externalDNS.registry" "policy" "externalDNS.policy"
   "interval" "externalDNS.interval" "managed-record-types" "externalDNS.managedRecordTypes" "log-level" "externalDNS.logLevel" "log-format" "externalDNS.logFormat"
@@ -161,11 +168,16 @@ timeout. Helm can only parse a duration by adding it to a date. */ -}}
 {{- fail (printf "providers.%s.args: %q: must not be here, because it is set by %s" $.name $arg .) -}}
 {{- end -}}
 {{- end -}}
+{{- with (get .root.Values.providers .name).port }}
+- serve-pihole
+- --listen=127.0.0.1:{{ . }}
+{{- else }}
 - --webhook-server
 - --provider={{ .name }}
 - --source=fake
 - --policy=sync
 - --metrics-address=:7980
+{{- end }}
 - --log-level={{ .root.Values.externalDNS.logLevel }}
 - --log-format={{ .root.Values.externalDNS.logFormat }}
 {{- /* By default, the provider needs a call of the account's quota for each 100 records. A flag would override the user's variable. */ -}}
@@ -298,7 +310,7 @@ namespace: {{ . | quote }}
 {{- toYaml (mergeOverwrite $config $own) -}}
 {{- end }}
 
-{{- /* Checks the provider that a view selects, and sets its URL in the view, unless it is the webhook's default. */ -}}
+{{- /* Checks the provider that a view selects, and sets its URL and its record types in the view, unless they are the defaults. */ -}}
 {{- define "webhook.provided" -}}
 {{- $chain := .view.backend.chain -}}
 {{- $name := toString $chain.provider -}}
@@ -323,7 +335,11 @@ namespace: {{ . | quote }}
 {{- end -}}
 {{- with $provider.port -}}
 {{- $_ := set $chain "url" (printf "http://127.0.0.1:%d" (int .)) -}}
-{{- $_ := unset $chain "provider" -}}
+{{- /* The webhook knows Pi-hole's limits by that name. Other names are the user's choice, and say nothing about the image. */ -}}
+{{- if ne $name "pihole" -}}{{- $_ := unset $chain "provider" -}}{{- end -}}
+{{- end -}}
+{{- with and (not $chain.types) (include "webhook.typesOfImage" ($provider.image | default "")) -}}
+{{- $_ := set $chain "types" (splitList " " .) -}}
 {{- end -}}
 {{- end }}
 

@@ -46,18 +46,6 @@ WARNING: coredns.service has no effect, because no view has the backend coredns.
 {{- end -}}
 {{- end }}
 
-{{- /* What Pi-hole needs, for an error or a warning. */ -}}
-{{- define "webhook.pihole" -}}
-providers.pihole: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with externalDNS.registry: noop (docs/guides/home-lab.md)
-{{- end }}
-
-{{- /* Warns of a registry that the provider does not support. */ -}}
-{{- define "webhook.unowned" -}}
-{{- if and (hasKey (.Values.providers | default dict) "pihole") (eq .Values.externalDNS.registry "txt") }}
-WARNING: {{ include "webhook.pihole" . }}.
-{{- end -}}
-{{- end }}
-
 {{- /* The pod that writes, as an argument of kubectl. */ -}}
 {{- define "webhook.writer" -}}
 {{- $name := include "webhook.fullname" . -}}

@@ -73,7 +73,7 @@ subjects:
 {{- end }}
 {{- end }}
 ---
-# The Lease of the leader, which also stores blocked deletions across restarts.
+# The Lease of the leader, which also stores blocked deletions across restarts, and the owners of records in services without TXT records.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -84,6 +84,7 @@ metadata:
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ $name | toYaml }}], verbs: [get, update]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ print $name "-owners" | toYaml }}], verbs: [get, create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

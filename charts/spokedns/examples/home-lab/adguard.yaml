@@ -1,6 +1,7 @@
-# AdGuard Home instead of UniFi: replace the provider lan in ../home-lab.yaml with this one.
+# AdGuard Home instead of Pi-hole: add this file to ../home-lab.yaml.
 webhook:
   providers:
+    pihole: null
     lan:
       image: ghcr.io/muhlba91/external-dns-provider-adguard:TAG
       port: 8889 # the provider cloudflare uses 8888
@@ -10,3 +11,7 @@ webhook:
         - {name: ADGUARD_PASSWORD, valueFrom: {secretKeyRef: {name: adguard, key: password}}}
         - {name: SERVER_PORT, value: "8889"}
         - {name: HEALTHZ_PORT, value: "8081"}
+  config:
+    views:
+      internal:
+        backend: {chain: {provider: lan}}

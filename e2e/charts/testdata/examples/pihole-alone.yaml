@@ -1,9 +1,9 @@
-# Pi-hole 6 for internal clients, as a second release beside ../home-lab.yaml.
+# Pi-hole in a release of its own, without ownership records.
 global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
   externalDNS:
     sources: [gateway-httproute, ingress, service]
-    registry: noop # Pi-hole cannot store ownership records (TXT), so no record is deleted
+    registry: noop
   providers:
     pihole:
       args: ["--pihole-server=http://192.168.1.2"]
