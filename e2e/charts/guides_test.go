@@ -145,7 +145,7 @@ func TestHomeLabMistakesAreReported(t *testing.T) {
 		{`webhook.providers.civo={}`, "port 8888 is already used by providers.civo"},
 		{`webhook.providers.adguard={"image":"a"}`, "such as 8889, as providers.adguard.port"},
 		{`webhook.config.views.public.name="other"`, "name"},
-		{`webhook.config.views.public.backend.chain.provider="x"`, "config.views[public].backend.chain.provider"},
+		{`webhook.config.views.internal.backend.chain.provider="x"`, "config.views[internal].backend.chain.provider"},
 	})
 	dir := chartDir(t, "spokedns")
 	for _, values := range []string{exampleFile("home-lab"), piholeAlone} {
