@@ -90,6 +90,9 @@ openPages: false
 # Use the node's network, for modes that read its interfaces. Pod security "restricted" forbids this.
 hostNetwork: false
 
+# Port of the pod for its page, metrics and health checks. With hostNetwork, no other program on the node may use it.
+port: 8080
+
 # Additional flags.
 extraArgs: []
 

@@ -6,6 +6,7 @@ fullnameOverride: {maxLength: 45}
 image.digest: {pattern: "^(sha256:[0-9a-f]{64})?$"}
 image.pullPolicy: {enum: [Always, IfNotPresent, Never]}
 imagePullSecrets: {kubernetes: "[]LocalObjectReference"}
+port: {minimum: 1024, maximum: 65535}
 replicas: {type: [integer, "null"], minimum: 1, maximum: 10}
 serverNamespaces: {uniqueItems: true, items: {type: string, pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"}}
 rotatedSecrets: {uniqueItems: true, items: {type: string, pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}}

@@ -59,6 +59,9 @@ transfer:
 # Use the nodes' network, for servers outside the cluster that can reach nodes but not pods. Pod security "restricted" forbids this.
 hostNetwork: false
 
+# Port of the pod for metrics and health checks. With hostNetwork, no other program on the node may use it.
+port: 8080
+
 # Additional flags.
 extraArgs: []
 

@@ -157,7 +157,7 @@ func TestAHomeLabNeedsOneRelease(t *testing.T) {
 	h.request("wiki", "internal", "10.1.0.7")
 	h.delete("shop")
 	h.awaitCloudflare("blog")
-	h.awaitPihole("10.1.0.5 blog.example.org", "10.1.0.7 wiki.example.org")
+	h.awaitPihole("10.1.0.5 blog.example.org", "10.1.0.7 wiki.example.org") // deletions wait for a minute after an outage
 	h.awaitOutput(p, `takeover`, "explain", "printer.example.org")
 	h.awaitOutput(p, `(?s)printer\.example\.org.*takeover`, "plan")
 	h.delete("nas")

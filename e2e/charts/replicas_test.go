@@ -88,3 +88,17 @@ func TestHostNetworkNeedsOnlyOneNode(t *testing.T) {
 		}
 	}
 }
+
+// Both programs have the same default port, which other programs on a node often use, too.
+func TestThePortOfAPodWithHostNetworkCanBeChanged(t *testing.T) {
+	for _, chart := range []string{"ipcontroller", "zonecontroller"} {
+		r := render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml", "--set", "hostNetwork=true,port=8090")
+		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-"+chart).Spec.Template.Spec, chart)
+		if !slices.Contains(c.Args, "--listen=:8090") || c.Ports[0].ContainerPort != 8090 {
+			t.Errorf("%s: got the arguments %q and the ports %v", chart, c.Args, c.Ports)
+		}
+		for _, pod := range pods(r) {
+			expectIngressToExistingPorts(r, pod)
+		}
+	}
+}

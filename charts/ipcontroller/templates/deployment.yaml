@@ -117,6 +117,9 @@ spec:
             - --update-url-refresh={{ .secretName }}={{ .refresh }}
             {{- end }}
             {{- end }}
+            {{- if ne (.Values.port | default 8080 | int) 8080 }}
+            - --listen=:{{ .Values.port }}
+            {{- end }}
             - --log-level={{ .Values.logLevel }}
             - --log-format={{ .Values.logFormat }}
             {{- range .Values.extraArgs }}
@@ -136,7 +139,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
-            - {name: http, containerPort: 8080, protocol: TCP}
+            - {name: http, containerPort: {{ .Values.port | default 8080 }}, protocol: TCP}
           startupProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 1

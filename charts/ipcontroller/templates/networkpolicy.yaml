@@ -17,7 +17,7 @@ spec:
     {{- end }}
   ingress:
     - ports:
-        - {port: 8080, protocol: TCP}
+        - {port: {{ $.Values.port | default 8080 }}, protocol: TCP}
       {{- if .Values.networkPolicy.from }}
       from:
         {{- toYaml .Values.networkPolicy.from | nindent 8 }}

@@ -53,6 +53,9 @@ spec:
             {{- with .Values.transfer.advertise }}
             - {{ printf "--transfer-advertise=%s" . | quote }}
             {{- end }}
+            {{- if ne (.Values.port | default 8080 | int) 8080 }}
+            - --listen=:{{ .Values.port }}
+            {{- end }}
             - --log-level={{ .Values.logLevel }}
             - --log-format={{ .Values.logFormat }}
             {{- range .Values.extraArgs }}
@@ -70,7 +73,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
-            - {name: http, containerPort: 8080, protocol: TCP}
+            - {name: http, containerPort: {{ .Values.port | default 8080 }}, protocol: TCP}
             - {name: transfer, containerPort: {{ .Values.transfer.port }}, protocol: TCP}
             - {name: transfer-udp, containerPort: {{ .Values.transfer.port }}, protocol: UDP}
           startupProbe:

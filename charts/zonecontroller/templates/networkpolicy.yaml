@@ -14,7 +14,7 @@ spec:
     - Ingress
   ingress:
     - ports:
-        - {port: 8080, protocol: TCP}
+        - {port: {{ $.Values.port | default 8080 }}, protocol: TCP}
       from:
         {{- if .Values.networkPolicy.metricsFrom }}
         {{- toYaml .Values.networkPolicy.metricsFrom | nindent 8 }}
