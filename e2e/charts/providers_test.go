@@ -104,7 +104,8 @@ func TestPiholeGetsAFreePortBesideAnotherProvider(t *testing.T) {
 		if c.Image != image || !slices.Equal(c.Args[:2], args) || !slices.Contains(c.Args, "--pihole-server=http://pi.hole") {
 			t.Errorf("beside %q: got %s %q, want %s %q", others, c.Image, c.Args, image, args)
 		}
-		if got := strings.Join(submatches(`url: http://127.0.0.1:(\d+)`, config), ""); got != port || !strings.Contains(config, "provider: pihole") {
+		got := strings.Join(submatches(`url: http://127.0.0.1:(\d+)`, config), "")
+		if got != port || !strings.Contains(config, "provider: pihole") {
 			t.Errorf("beside %q: want the provider's name and the port %q:\n%s", others, port, config)
 		}
 	}

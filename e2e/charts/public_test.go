@@ -71,6 +71,10 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 					t.Error("no internal view")
 				}
 				if hasInternal && label == "all sources" {
+					if name == "home-lab" { // Pi-hole cannot store the TXT record, so the variant with the same rules shows that it is requested
+						r = render(t, umbrella, example+","+exampleFile("home-lab/unifi"), args...)
+						internal = plannedNames(r, get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"], sources)["internal"]
+					}
 					checkInternal(t, internal)
 				}
 			})

@@ -93,7 +93,7 @@ func TestHostNetworkNeedsOnlyOneNode(t *testing.T) {
 func TestThePortOfAPodWithHostNetworkCanBeChanged(t *testing.T) {
 	for _, chart := range []string{"ipcontroller", "zonecontroller"} {
 		r := render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml", "--set", "hostNetwork=true,port=8090")
-		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-"+chart).Spec.Template.Spec, chart)
+		c := container(t, all[appsv1.Deployment](r, "Deployment")[0].Spec.Template.Spec, chart)
 		if !slices.Contains(c.Args, "--listen=:8090") || c.Ports[0].ContainerPort != 8090 {
 			t.Errorf("%s: got the arguments %q and the ports %v", chart, c.Args, c.Ports)
 		}

@@ -211,7 +211,8 @@ backend: {coredns: {}}
 coredns: {service: {type: ClusterIP, externalIPs: [10.0.0.11]}}`))
 	pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec
 	text := strings.Join(container(t, pod, "external-dns").Args, " ") + get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["Corefile"]
-	if got := submatches(`(?:Namespace}}|edge-webhook-dns\.dns)\.([-\w.]+)`, text); !slices.Equal(got, []string{"example.org", "example.org"}) {
+	got := submatches(`(?:Namespace}}|edge-webhook-dns\.dns)\.([-\w.]+)`, text)
+	if !slices.Equal(got, []string{"example.org", "example.org"}) {
 		t.Errorf("load balancers and the server get names in %q:\n%s", got, text)
 	}
 }

@@ -111,7 +111,8 @@ func TestPiholeJoinsAnInstanceWithOwnershipRecords(t *testing.T) {
 				t.Errorf("%+v: error %v:\n%s", c, err, got)
 			}
 			for _, want := range []string{
-				"policy:" + c.ofCloudflare, "registry:txt", "txtOwnerId:home", "txtPrefix:k8s.", "provider:pihole", "provider:cloudflare", c.wantNote,
+				"policy:" + c.ofCloudflare, "registry:txt", "txtOwnerId:home", "txtPrefix:k8s.", c.wantNote,
+				"provider:pihole", "provider:cloudflare",
 			} {
 				if !strings.Contains(got, want) {
 					t.Errorf("%+v: missing %q:\n%s", c, want, got)
