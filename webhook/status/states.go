@@ -124,11 +124,11 @@ func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d view.Decis
 	switch {
 	case k.WhyFiltered(host) != "":
 		return Waiting, k.WhyFiltered(host)
-	case d.Action == policy.Keep && d.Detail == "" && !k.wasInLastResponse(v, host):
-		// A plain Keep passes the requested records on. The last response had none, so the decision is from an earlier synchronization.
+	case d.Detail == "" && !k.wasInLastResponse(v, host):
+		// A decision without a remark has records. The last response had none, so the decision is from an earlier synchronization.
 		return k.stateOfUnrequested(v, host)
 	case !k.wasInLastResponse(v, host):
-		return Dropped, cmp.Or(d.Detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
+		return Dropped, d.Detail
 	}
 	return Waiting, k.whyNotCreated(host)
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -245,6 +247,35 @@ func TestTheIdentityOfRecordsChangesWithThemAndDoesNotKeepThem(t *testing.T) {
 		runtime.GC()
 		if records, isWeak := before.(weak.Pointer[zones.Records]); !isWeak || records.Value() != nil {
 			t.Error("the replaced records are still in memory")
+		}
+	})
+}
+
+func TestANameThatOnlyOneViewHasDeletedIsNotSaidToBeExcluded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := twoViewsWith(policy.Names{})
+		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+		s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
+		dns := withOldShop(t, s)
+		internal := &flaky{Backend: dns.zones["internal"]}
+		internal.failApply(errors.New("down"))
+		dns.zones["internal"] = internal
+		dns.configure(t, s)
+		dns.settle(t)
+		time.Sleep(time.Hour)
+		dns.settle(t)
+		dns.setObjects(nil)
+		var got status.Name
+		for range 30 {
+			dns.synchronize(t)
+			dns.rig.records(t)
+			if got = dns.rig.Explain(shopHost)[0]; got.State == status.Dropped {
+				break
+			}
+			time.Sleep(30 * time.Second)
+		}
+		if got.State != status.Unasked || len(got.Records) > 0 {
+			t.Errorf("got %+v", got)
 		}
 	})
 }
