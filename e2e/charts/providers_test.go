@@ -89,17 +89,14 @@ func providerRelease(t *testing.T, providers, chain string) (_ corev1.PodSpec, c
 
 func TestPiholeGetsAFreePortBesideAnotherProvider(t *testing.T) {
 	for others, port := range map[string]string{
-		"":                          "",
-		"a: {image: a, port: 8889}": "",
+		"":                          "8888",
+		"a: {image: a, port: 8889}": "8888",
 		"cloudflare: {}":            "8886",
 		"a: {image: a}":             "8886",
 		"civo: {}, a: {image: a, port: 8885}, b: {image: b, port: 8886}": "8884",
 	} {
 		pod, config := providerRelease(t, `{pihole: {args: ["--pihole-server=http://pi.hole"]}, `+others+"}", "{provider: pihole}")
-		image, args := container(t, pod, "external-dns").Image, []string{"--webhook-server", "--provider=pihole"}
-		if port != "" {
-			image, args = container(t, pod, "webhook").Image, []string{"serve-pihole", "--listen=127.0.0.1:" + port}
-		}
+		image, args := container(t, pod, "webhook").Image, []string{"serve-pihole", "--listen=127.0.0.1:" + port}
 		c := container(t, pod, "provider-pihole")
 		if c.Image != image || !slices.Equal(c.Args[:2], args) || !slices.Contains(c.Args, "--pihole-server=http://pi.hole") {
 			t.Errorf("beside %q: got %s %q, want %s %q", others, c.Image, c.Args, image, args)
@@ -108,6 +105,13 @@ func TestPiholeGetsAFreePortBesideAnotherProvider(t *testing.T) {
 		if got != port || !strings.Contains(config, "provider: pihole") {
 			t.Errorf("beside %q: want the provider's name and the port %q:\n%s", others, port, config)
 		}
+	}
+}
+
+func TestPihole5KeepsTheImageOfExternalDNS(t *testing.T) {
+	pod, _ := providerRelease(t, `{pihole: {args: ["--pihole-server=http://pi.hole", "--pihole-api-version=5"]}}`, "{provider: pihole}")
+	if c := container(t, pod, "provider-pihole"); c.Image != container(t, pod, "external-dns").Image || c.Args[0] != "--webhook-server" {
+		t.Errorf("got %s %q", c.Image, c.Args)
 	}
 }
 
