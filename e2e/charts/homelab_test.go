@@ -192,6 +192,22 @@ func TestAHomeLabNeedsOneRelease(t *testing.T) {
 	p.stop()
 }
 
+func TestARenamedViewKeepsItsRecordsInPihole(t *testing.T) {
+	h := newHomeLab(t)
+	h.request("wiki", "internal", "10.1.0.6")
+	p := h.install("dns", exampleFile("home-lab"))
+	p.start()
+	h.awaitPihole("10.1.0.6 wiki.example.org")
+	p.stop()
+
+	h.request("wiki", "internal", "10.1.0.7")
+	p = h.install("dns", exampleFile("home-lab"), "--set-json",
+		`webhook.config.views={"internal": null, "lan": {"zones": ["example.org"], "backend": {"chain": {"provider": "pihole"}}}}`)
+	p.start()
+	h.awaitPihole("10.1.0.7 wiki.example.org")
+	p.stop()
+}
+
 func TestTheDeletionLimitAppliesToPihole(t *testing.T) {
 	h := newHomeLab(t)
 	var lines []string

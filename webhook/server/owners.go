@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/ownerstore"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/ownermap"
@@ -19,13 +20,14 @@ import (
 
 // withOwnershipRecords returns the backend of a view. If its service cannot store ownership records, the result stores them elsewhere. The
 // caller must hold mu.
-func (s *Server) withOwnershipRecords(f *config.File, view string, b backend.Backend) (backend.Backend, error) {
+func (s *Server) withOwnershipRecords(f *config.File, v config.View, b backend.Backend) (backend.Backend, error) {
 	registry := ownership.New(f.ExternalDNS)
 	service, isService := b.(ownerstore.Service)
-	if !isService || !ownerstore.IsNeeded(b.Limits()) || !registry.UsesTXTRecords() {
+	settings, isChain := v.Backend.Settings.(*chain.Config)
+	if !isService || !isChain || !ownerstore.IsNeeded(b.Limits()) || !registry.UsesTXTRecords() {
 		return b, nil
 	}
-	store, err := s.ownerStore(f, view)
+	store, err := s.ownerStore(f, cmp.Or(settings.Provider, settings.URL))
 	if err != nil {
 		return nil, fmt.Errorf("the service stores no TXT records, so the ownership records need a ConfigMap: %w", err)
 	}
@@ -33,7 +35,7 @@ func (s *Server) withOwnershipRecords(f *config.File, view string, b backend.Bac
 }
 
 // ownerStore returns the ConfigMap beside the Lease. Without a Lease, the ownership records are lost in a restart, like the other state.
-func (s *Server) ownerStore(f *config.File, view string) (ownerstore.Store, error) {
+func (s *Server) ownerStore(f *config.File, service string) (ownerstore.Store, error) {
 	cluster, lease := s.cluster, cmp.Or(f.Server.StateLease, f.Server.Lease)
 	namespace, err := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
 	if s.copies != nil && !s.copies.OfCluster && err == nil { // the objects are from files, but the zones are real
@@ -43,11 +45,11 @@ func (s *Server) ownerStore(f *config.File, view string) (ownerstore.Store, erro
 		if s.isCommand {
 			return nil, errors.New("run the command in the webhook's pod, or set server.stateLease and POD_NAMESPACE as they are there")
 		}
-		store, _ := s.ownersInMemory.LoadOrStore(view, new(ownerstore.InMemory))
+		store, _ := s.ownersInMemory.LoadOrStore(service, new(ownerstore.InMemory))
 		return store.(ownerstore.Store), nil
 	}
 	api := rest.CopyConfig(cluster)
 	api.Timeout = leaseRequestTimeout()
 	client, err := corev1client.NewForConfig(api)
-	return ownermap.Store{Client: client, Namespace: namespace, Name: ownermap.NameFor(lease), View: view}, err
+	return ownermap.Store{Client: client, Namespace: namespace, Name: ownermap.NameFor(lease), Service: service}, err
 }

@@ -74,8 +74,8 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if last := s.Configuration(); reopen || last != nil && last.ExternalDNS != f.ExternalDNS {
 		reusable = nil
 	}
-	s.opener.Wrap = func(view string, b backend.Backend) (backend.Backend, error) {
-		return s.withOwnershipRecords(f, view, b)
+	s.opener.Wrap = func(v config.View, b backend.Backend) (backend.Backend, error) {
+		return s.withOwnershipRecords(f, v, b)
 	}
 	backends, err := s.opener.OpenAll(f.Views, reusable, s.metrics, s.log)
 	if err != nil {

@@ -61,7 +61,7 @@ type Server struct {
 	objectTargetChanged chan struct{}                  // has an element after the object of a target has got or lost addresses
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
-	ownersInMemory      sync.Map    // has the ownerstore.Store of each view that needs one, if there is no ConfigMap
+	ownersInMemory      sync.Map    // has the ownerstore.Store of each service that needs one, if there is no ConfigMap
 	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
 	views               atomic.Pointer[view.Switch]
 	judge               atomic.Pointer[status.Judge] // of the current Provider; nil before the first configuration

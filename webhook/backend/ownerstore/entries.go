@@ -50,12 +50,15 @@ func (e entries) ownershipRecords(records []backend.RRset) (texts []backend.RRse
 	return texts
 }
 
-// markManual notes the records that others have created between two listings, and forgets those that they have deleted.
-func (e entries) markManual(before, now []backend.RRset) {
+// noteManualChanges notes what others have created, edited or deleted between two listings.
+func (e entries) noteManualChanges(before, now []backend.RRset) {
 	existed, exists := byKey(before), byKey(now)
-	for key := range exists {
-		if _, isKnown := e[key]; !isKnown && existed[key] == nil {
+	for key, record := range exists {
+		switch x, isKnown := e[key]; {
+		case !isKnown && existed[key] == nil:
 			e[key] = entry{IsManual: true}
+		case !x.IsManual && !x.covers(record) && !record.Same(existed[key]):
+			delete(e, key)
 		}
 	}
 	for key := range existed {

@@ -90,7 +90,7 @@ func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error
 	last := b.zones[zone]
 	switch {
 	case last != nil && !isSameSlice(records, last.ofService):
-		err = b.edit(ctx, func(e entries) { e.markManual(last.ofService, records) })
+		err = b.edit(ctx, func(e entries) { e.noteManualChanges(last.ofService, records) })
 	case last == nil, !b.UsesCache(), time.Since(b.readAt) > readInterval:
 		err = b.edit(ctx, func(entries) {})
 	}
@@ -128,14 +128,13 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	if len(p.forService) > 0 {
 		err = b.Service.Apply(ctx, zone, p.forService)
 	}
-	if err == nil { // otherwise the service may still complete or undo a change
-		b.mu.Lock()
-		err = b.edit(ctx, p.complete)
-		b.mu.Unlock()
-	}
-	if err != nil && len(p.refused) == 0 {
+	if slices.ContainsFunc(backend.Errors(err), func(e *backend.Error) bool { return e.Key == backend.Key{} }) {
 		return err
 	}
+	p.noteFailures(backend.Errors(err))
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_ = b.edit(ctx, p.complete) // the entries cover the records anyway, and the next List reports a store that fails
 	return errors.Join(append(p.refused, err)...)
 }
 

@@ -30,7 +30,8 @@ type world struct {
 	ownerstore.Service // nil: the methods below suffice
 	zones              *memory.Backend
 	data               []byte
-	writesLeft         int // negative: no limit
+	writesLeft         int    // negative: no limit
+	refused            string // a name whose changes fail
 }
 
 func newWorld(t rapid.TB) *world {
@@ -68,7 +69,12 @@ func (w *world) Apply(ctx context.Context, zone string, changes []backend.Change
 	if !w.mayWrite() {
 		return errKilled
 	}
-	return w.zones.Apply(ctx, zone, changes)
+	var refusal error
+	if i := slices.IndexFunc(changes, func(c backend.Change) bool { return c.Key().Name == w.refused }); i >= 0 {
+		refusal = &backend.Error{Kind: backend.Rejected, Key: changes[i].Key(), Err: errors.New("refused")}
+		changes = slices.Delete(changes, i, i+1)
+	}
+	return errors.Join(refusal, w.zones.Apply(ctx, zone, changes))
 }
 
 func (w *world) Edit(_ context.Context, edit func([]byte) ([]byte, error)) error {
@@ -203,6 +209,26 @@ func TestAnotherProcessTakesOverAManualRecord(t *testing.T) {
 	err := w.start().Apply(t.Context(), zone, unit(nil, manual)[1:])
 	if _, isOwned := find(t, running, manual.Name); err != nil || !isOwned || running.IsManual(manual.Key) {
 		t.Errorf("the record must be ours: %v", err)
+	}
+}
+
+func TestAManualRecordWithOurFormerValueIsNotOurs(t *testing.T) {
+	w, stuck, deleted, edited := newWorld(t), address("a."+zone, "10.0.0.1"), address("b."+zone, "10.0.0.1"), address("c."+zone, "10.0.0.1")
+	b := w.start()
+	if err := b.Apply(t.Context(), zone, slices.Concat(unit(nil, stuck), unit(nil, deleted), unit(nil, edited))); err != nil {
+		t.Fatal(err)
+	}
+	w.refused = stuck.Name
+	if err := b.Apply(t.Context(), zone, slices.Concat(unit(stuck, nil), unit(deleted, nil))); len(backend.Errors(err)) != 2 {
+		t.Errorf("got %v, want the errors of a record and its ownership record", err)
+	}
+	w.zones.Put(zone, *address(edited.Name, "10.0.0.9"))
+	find(t, b, edited.Name)
+	for _, r := range []*backend.RRset{stuck, deleted, edited} {
+		w.zones.Put(zone, *r)
+		if _, isOwned := find(t, b, r.Name); isOwned != (r == stuck) {
+			t.Errorf("%s is owned: %t", r.Name, isOwned)
+		}
 	}
 }
 

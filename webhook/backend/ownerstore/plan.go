@@ -16,6 +16,7 @@ const opApply = "chain: apply"
 // plan is how the changes of an Apply are made.
 type plan struct {
 	forService []backend.Change
+	ownership  []backend.Change // the other changes of the same units
 	refused    []error
 	final      entries // what is stored once the service has made its changes; an entry without an ownership record is deleted
 }
@@ -34,9 +35,32 @@ func (e entries) prepare(registry ownership.Registry, zone string, records []bac
 		}
 		maps.Copy(e, u.during)
 		maps.Copy(p.final, u.final)
-		p.forService = append(p.forService, slices.DeleteFunc(unit, isOwnership)...)
+		for _, c := range unit {
+			if isOwnership(c) {
+				p.ownership = append(p.ownership, c)
+			} else {
+				p.forService = append(p.forService, c)
+			}
+		}
 	}
 	return p
+}
+
+// noteFailures lets the ownership records fail with their records. The entries of these names stay as they are, because the service may
+// still complete or undo a change.
+func (p *plan) noteFailures(errs []*backend.Error) {
+	byName := map[string]*backend.Error{}
+	for _, err := range errs {
+		for _, key := range append([]backend.Key{err.Key}, err.Rest...) {
+			byName[key.Name] = err
+		}
+	}
+	maps.DeleteFunc(p.final, func(key backend.Key, _ entry) bool { return byName[key.Name] != nil })
+	for _, c := range p.ownership {
+		if err := byName[c.Group()]; err != nil {
+			p.refused = append(p.refused, &backend.Error{Kind: err.Kind, Op: err.Op, Zone: err.Zone, Key: c.Key(), Err: err.Err})
+		}
+	}
 }
 
 // complete stores the result of changes that the service has made.

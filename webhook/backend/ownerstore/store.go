@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Store keeps the ownership records of one view. Several processes may use it at the same time.
+// Store keeps the ownership records of one service. Several processes may use it at the same time.
 type Store interface {
 	// Edit passes the data to edit, or nil if there is none, and stores the result if that differs. It calls edit again if another process
 	// has changed the data meanwhile.

@@ -135,7 +135,7 @@ type Opener struct {
 	// Replace, if set, returns the backend of each view instead of the one in its settings.
 	Replace func(config.View) backend.Backend
 	// Wrap, if set, returns what OpenAll uses instead of the backend that it has opened for a view.
-	Wrap func(view string, b backend.Backend) (backend.Backend, error)
+	Wrap func(config.View, backend.Backend) (backend.Backend, error)
 }
 
 // Open creates the backend of a view. It does no network I/O.

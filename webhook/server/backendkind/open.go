@@ -36,7 +36,7 @@ func (s *Opener) OpenAll(views []config.View, inUse []Opened, metrics *view.Metr
 		}
 		b, err := s.Open(v, metrics.API(v.Name, v.Backend.Kind), log.With("view", v.Name))
 		if err == nil && s.Wrap != nil {
-			b, err = s.Wrap(v.Name, b)
+			b, err = s.Wrap(v, b)
 		}
 		if err != nil && s.AssumeEmpty {
 			b, err = memory.New(memory.Config{Zones: v.Zones, Limits: limitsOf(v.Backend.Settings)})

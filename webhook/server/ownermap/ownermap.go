@@ -1,10 +1,11 @@
-// Package ownermap stores the ownership records of views in a ConfigMap, if their services cannot.
+// Package ownermap stores the ownership records of DNS services without TXT records in a ConfigMap.
 package ownermap
 
 import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,10 +15,11 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// Store is the key of one view in the ConfigMap. It implements ownerstore.Store.
+// Store is the key of one service in the ConfigMap. It implements ownerstore.Store.
 type Store struct {
-	Client                corev1client.ConfigMapsGetter
-	Namespace, Name, View string
+	Client          corev1client.ConfigMapsGetter
+	Namespace, Name string
+	Service         string // the name of its provider, or its URL
 }
 
 // NameFor returns the name of the ConfigMap of the webhook that has its state in a Lease.
@@ -26,7 +28,11 @@ func NameFor(lease string) string { return lease + "-owners" }
 // String implements ownerstore.Store.
 func (s Store) String() string { return "ConfigMap " + s.Namespace + "/" + s.Name }
 
-func (s Store) key() string { return s.View + ".json.gz" }
+var notInKeys = regexp.MustCompile(`[^-a-zA-Z0-9]+`)
+
+func (s Store) key() string {
+	return fmt.Sprintf("%.100s.json.gz", notInKeys.ReplaceAllString(s.Service, "-"))
+}
 
 // Edit implements ownerstore.Store. It creates the ConfigMap if that does not exist.
 func (s Store) Edit(ctx context.Context, edit func([]byte) ([]byte, error)) error {
@@ -54,6 +60,6 @@ func (s Store) tryEdit(ctx context.Context, edit func([]byte) ([]byte, error)) e
 	// Unlike a request to create an object, server-side apply can be allowed for one name.
 	next := corev1apply.ConfigMap(s.Name, s.Namespace).WithResourceVersion(existing.ResourceVersion).
 		WithLabels(map[string]string{"app.kubernetes.io/part-of": "spokedns"}).WithBinaryData(map[string][]byte{s.key(): data})
-	_, err = client.Apply(ctx, next, metav1.ApplyOptions{FieldManager: "spokedns-" + s.View, Force: true})
+	_, err = client.Apply(ctx, next, metav1.ApplyOptions{FieldManager: "spokedns-" + s.key(), Force: true})
 	return err
 }
