@@ -101,16 +101,17 @@ func TestOutagesNeedNoRestartAndLeaveNoSession(t *testing.T) {
 
 func TestALineWithSeveralNamesIsListedAndNeverChanged(t *testing.T) {
 	pihole := piholetest.New()
-	pihole.Add(piholetest.Hosts, "10.0.0.5\tnas  nas.example.org # storage", "# nothing")
+	pihole.Add(piholetest.Hosts, "10.0.0.5\tnas  nas.example.org # storage", "# nothing", "10.0.0.5 Upper.example.org")
 	pihole.Add(piholetest.Aliases, "a.example.org,b.example.org,nas.example.org,60", "c.example.org,nas.example.org", "")
 	before := pihole.Lines()
 	s := newServed(t, pihole)
 	s.expect("GET", "/records", "", http.StatusOK, address("nas.example.org", "10.0.0.5"),
 		`"a.example.org","targets":["nas.example.org"],"recordType":"CNAME","recordTTL":60`, `"b.example.org","targets":["nas.example.org"]`,
 		`"c.example.org","targets":["nas.example.org"]`)
-	s.expect("POST", "/records",
-		`{"updateOld":[`+address("nas.example.org", "10.0.0.5")+`}],"updateNew":[`+address("nas.example.org", "10.0.0.6")+`}]}`,
-		http.StatusInternalServerError)
+	for _, name := range []string{"nas.example.org", "upper.example.org"} {
+		s.expect("POST", "/records", `{"updateOld":[`+address(name, "10.0.0.5")+`}],"updateNew":[`+address(name, "10.0.0.6")+`}]}`,
+			http.StatusInternalServerError)
+	}
 	s.expect("POST", "/records", `{"delete":[`+address("gone.example.org", "10.0.0.5")+`}]}`, http.StatusNoContent)
 	if diff := cmp.Diff(before, pihole.Lines()); diff != "" {
 		t.Error(diff)

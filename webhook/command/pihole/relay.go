@@ -63,8 +63,9 @@ func (r relay) write(request *http.Request, l list) (response, error) {
 		return written, err
 	}
 	lines, err := r.lines(request, l)
-	if line := request.PathValue("line"); slices.Contains(lines, line) {
-		err = fmt.Errorf("%q is a part of a line that was written by hand: remove it in Pi-hole's setting dns.%s", line, l.key)
+	line := request.PathValue("line")
+	if slices.ContainsFunc(lines, func(other string) bool { return strings.EqualFold(other, line) }) {
+		err = fmt.Errorf("%q is in a line that was written by hand: remove it in Pi-hole's setting dns.%s", line, l.key)
 	}
 	return written, err
 }
