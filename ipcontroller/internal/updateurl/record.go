@@ -113,7 +113,7 @@ func (r record) status(a addresses) Status {
 	const format = "2006-01-02 15:04:05 UTC"
 	switch {
 	case r.State == Refused:
-		return Status{Refused, r.Why + "; there is no further call until the Secret changes"}
+		return Status{Refused, r.Why + "; that is not sent again until the Secret changes"}
 	case r.State == Failed:
 		return Status{Failed, fmt.Sprintf("%s; the next attempt is at %s", r.Why, r.nextAttempt(a).UTC().Format(format))}
 	case r.State == Calling && r.Attempts > 1:
