@@ -102,6 +102,8 @@ type Finding struct {
 	Votes      Votes        // results of the last round
 	Prefix     netip.Prefix // only for IPv6
 	Mode       Mode         // only for IPv6
+	// Down says why the line does not carry this family now. It is empty if the line works, or if that is unknown.
+	Down string
 	// Problem is set by Decode if the family's data in the ConfigMap is invalid, and describes why. All other fields are zero then.
 	Problem string
 }
