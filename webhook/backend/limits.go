@@ -116,7 +116,7 @@ func (l Limits) checkKey(zone string, r RRset) error {
 		}
 		return fmt.Errorf("type %s is not supported; supported types: %s", r.Type, strings.Join(l.Types, ", "))
 	case atApex && l.ApexTypes == nil && r.Type == "CNAME":
-		return fmt.Errorf("a CNAME cannot be at the zone's own name (RFC 1034 §3.6.2); use addresses")
+		return fmt.Errorf("a CNAME cannot be at the zone's own name (RFC 1034 §3.6.2); use addresses, such as a target with resolve")
 	case atApex && l.ApexTypes == nil && r.Type == "NS":
 		return fmt.Errorf("the NS records at the zone's own name are managed by the DNS service")
 	case atApex && l.ApexTypes != nil && !slices.Contains(l.ApexTypes, r.Type):

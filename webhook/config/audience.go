@@ -73,12 +73,17 @@ func (f *File) PrivateAddressAdvice(v View) string {
 }
 
 func (f *File) rewritesToPublicAddress(r policy.Rule) bool {
-	target := f.Targets[r.Target]
-	return target.WANIP != nil || slices.ContainsFunc(target.Static, func(value string) bool {
+	isPublic := func(value string) bool {
 		address, err := netip.ParseAddr(value)
 		return err == nil && !privateip.Is(address)
-	})
+	}
+	for name := range policy.Reached(f.Targets, r.Target) {
+		if target := f.Targets[name]; target.WANIP != nil || slices.ContainsFunc(target.Static, isPublic) {
+			return true
+		}
+	}
+	return false
 }
 
 // HasInternalName reports whether the name of the view says that it is for internal clients.
-func (v View) HasInternalName() bool { return v.Name == "internal" || v.Name == "private" }
+func (v View) HasInternalName() bool { return policy.IsInternalName(v.Name) }

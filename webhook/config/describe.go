@@ -136,10 +136,20 @@ func describeTarget(t policy.Target) string {
 		return strings.Join(mappings, ", ")
 	}
 	addresses := strings.Join(t.Static, ", ")
-	if kind, object := t.Follows(); object != nil {
+	kind, object := t.Follows()
+	switch {
+	case object != nil:
 		addresses = "the addresses of " + kind + " " + object.Namespace + "/" + object.Name
+	case t.First != nil:
+		addresses = "the first that works of " + strings.Join(t.First, ", ")
+	case t.All != nil:
+		addresses = "all that work of " + strings.Join(t.All, ", ")
+	case t.Resolve != nil:
+		addresses = "the addresses of the host name of " + cmp.Or(t.Resolve.Target, "the object")
+	case t.HostPart != nil:
+		addresses = t.HostPart.Prefix + ", with " + cmp.Or(t.HostPart.Address, "the object's host part") + " in its IPv6 prefix"
 	}
-	if t.Check != nil {
+	if t.Check != nil && t.WANIP == nil {
 		return "those that pass their health check of " + addresses
 	}
 	if t.WANIP == nil {

@@ -2,6 +2,7 @@ package dryrun
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/placeholder"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
 // AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Dry runs that are
@@ -91,13 +93,29 @@ func (s *Settings) targetNets() []string {
 	return slices.Concat(externaldns.FlagValues(s.Flags, "target-net-filter"), externaldns.FlagValues(s.Flags, "exclude-target-net"))
 }
 
+// These addresses for documentation stand for any public ones.
+const assumedIPv4, assumedIPv6 = "198.51.100.1", "2001:db8::1"
+
+// assumeLookup is a resolver.Lookup that needs no network.
+func (s *Settings) assumeLookup(_ context.Context, _ []string, host string) (resolver.Answer, error) {
+	address := s.Placeholders.For(placeholder.Unknown{Description: "address of " + host, Assumed: netip.MustParseAddr(assumedIPv4)})
+	return resolver.Answer{Addresses: []string{address.String()}}, nil
+}
+
+// needsAssumedPrefix reports whether a target with an assumed IPv4 address also gives another target an IPv6 prefix.
+func needsAssumedPrefix(f *config.File, name string, unknown placeholder.Unknown) bool {
+	return unknown.Assumed.Is4() && slices.ContainsFunc(slices.Collect(maps.Values(f.Targets)), func(t policy.Target) bool {
+		return t.HostPart != nil && policy.Reached(f.Targets, t.HostPart.Prefix)[name]
+	})
+}
+
 // unknownTargets returns the targets whose addresses are in no manifest, by name.
 func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown {
 	if s.Manifests == nil {
 		return nil
 	}
 	all := map[string]placeholder.Unknown{}
-	public := netip.MustParseAddr("198.51.100.1") // an address for documentation, which stands for any public one
+	public := netip.MustParseAddr(assumedIPv4)
 	for name, target := range f.Targets {
 		if kind, object := target.Follows(); object != nil { // the target has the addresses of a Service or Gateway
 			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
@@ -117,7 +135,7 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 		}
 		unknown := placeholder.Unknown{Description: "WAN address", Assumed: allowedAddress(f, name, public)}
 		if slices.Equal(site.Families, []string{"ipv6"}) {
-			unknown = placeholder.Unknown{Description: "IPv6 WAN address", Assumed: netip.MustParseAddr("2001:db8::1")}
+			unknown = placeholder.Unknown{Description: "IPv6 WAN address", Assumed: netip.MustParseAddr(assumedIPv6)}
 		}
 		if ref.Name != wanip.DefaultName {
 			unknown.Description += " in ConfigMap " + ref.Name
@@ -136,7 +154,7 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 	}
 	var views []config.View
 	for _, v := range f.Views {
-		if slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return r.Target == target }) {
+		if slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return policy.Reached(f.Targets, r.Target)[target] }) {
 			views = append(views, v)
 		}
 	}
@@ -159,8 +177,17 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 
 // Assumptions returns a note for the objects and for each target whose address is assumed.
 func (s *Session) Assumptions() (notes []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.given.Targets)) {
+		target := s.given.Targets[name]
+		if target.Resolve != nil && s.settings.Manifests != nil {
+			notes = append(notes, "target "+name+": host names are not looked up: planned with address "+assumedIPv4)
+		}
+		if target.First != nil || target.All != nil {
+			notes = append(notes, "target "+name+": no health checks are run: planned as if they pass")
+		}
+	}
 	if s.settings.Manifests == nil {
-		return nil
+		return notes
 	}
 	if objects := s.settings.Manifests().WithAssumedAddress; len(objects) > 0 {
 		notes = append(notes, fmt.Sprintf("%s no address yet, such as %s: planned with address %s (--address)",
@@ -170,6 +197,9 @@ func (s *Session) Assumptions() (notes []string) {
 	for _, name := range slices.Sorted(maps.Keys(unknown)) {
 		notes = append(notes, fmt.Sprintf("target %s: the %s is in no manifest: planned with address %s",
 			name, unknown[name].Description, unknown[name].Assumed))
+		if needsAssumedPrefix(s.given, name, unknown[name]) {
+			notes[len(notes)-1] += ", and with the IPv6 prefix of " + assumedIPv6
+		}
 	}
 	return notes
 }

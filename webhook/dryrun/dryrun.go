@@ -124,6 +124,9 @@ func (s *Settings) open(ctx context.Context, f *config.File) (*Session, error) {
 	f = s.Effective(f)
 	ctx, cancel := context.WithCancel(ctx)
 	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays, OfCluster: s.Manifests == nil}
+	if s.Manifests != nil {
+		zones.Lookup = s.assumeLookup
+	}
 	if s.Earlier != nil {
 		zones.Earlier = s.Earlier.Server
 	}
@@ -188,7 +191,11 @@ func (s *Settings) Effective(f *config.File) *config.File {
 		}
 	}
 	for name, unknown := range s.unknownTargets(f) {
-		f.Targets[name] = policy.Target{Static: []string{s.Placeholders.For(unknown).String()}}
+		assumed := []string{s.Placeholders.For(unknown).String()}
+		if needsAssumedPrefix(f, name, unknown) {
+			assumed = append(assumed, assumedIPv6)
+		}
+		f.Targets[name] = policy.Target{Static: assumed}
 	}
 	return f
 }

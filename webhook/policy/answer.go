@@ -23,7 +23,10 @@ type answer struct {
 	invalid string   // why the values of a target are invalid. The lists are then empty
 	wan     wan      // set if the addresses are those of a site, which can change
 	private bool     // at least one address is private
-	follows bool     // the values are those of an object, and the lists are empty
+	follows bool     // the values are those of an object or of other targets, and the lists are empty
+	usesOwn bool     // the values depend on those of the objects
+	// isCombined means that the target takes other targets, or resolves a host name.
+	isCombined bool
 	// checked means that the target has a health check.
 	checked bool
 	nat     *nat.Table // set if the values are translated from those of the objects, and the lists are empty
@@ -36,6 +39,8 @@ func (a *answer) dynamicTarget() string {
 	}
 	return a.wan.target
 }
+
+func (a *answer) isEmpty() bool { return len(a.v4)+len(a.v6)+len(a.host) == 0 }
 
 // isOfSite reports whether the addresses are those of a site.
 func (a *answer) isOfSite() bool { return a.wan != (wan{}) }
@@ -180,10 +185,7 @@ func hostPart(s string) string {
 }
 
 // isPrivate reports whether a target is a private address.
-func isPrivate(target string) bool {
-	addr, err := netip.ParseAddr(target)
-	return err == nil && privateip.Is(addr)
-}
+func isPrivate(target string) bool { return privateip.IsText(target) }
 
 // sortedSet returns the values sorted and without duplicates, in place.
 func sortedSet(values []string) []string {

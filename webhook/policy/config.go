@@ -130,15 +130,19 @@ type Match struct {
 	Internal *bool `yaml:"internal" json:",omitempty" help:"true: only internal names of Services, which are those of internal-hostname, of an internal load balancer, or of a headless Service's pods; false: only other names"`
 }
 
-// Target contains the addresses to which names are rewritten: one of Static, WANIP, Service, Gateway and NAT.
+// Target contains the addresses to which names are rewritten: any one of its fields, and optionally Check.
 type Target struct {
 	Static  []string `yaml:"static" help:"IPv4 and IPv6 addresses, or one host name"`
 	WANIP   *WANIP   `yaml:"wanIP" help:"the site's public addresses, from the ConfigMap of ipcontroller; while they are unknown, records are kept unchanged"`
 	Service *Object  `yaml:"service" help:"the addresses of this Service's load balancer; while it has none, the last ones are kept"`
 	Gateway *Object  `yaml:"gateway" help:"the addresses of this Gateway of the Gateway API; while it has none, the last ones are kept"`
-	Check   *Check   `yaml:"check" help:"health check of several addresses, except with wanIP and nat; names have only those that pass"`
-	// NAT is omitted from JSON if it is empty, so that it does not change the stored fingerprints of other configurations.
-	NAT map[string]string `yaml:"nat" json:",omitempty" help:"maps the objects' own addresses one to one: from an address or range to another of the same length; the most specific source applies, and addresses without a mapping are not published"`
+	Check   *Check   `yaml:"check" help:"health check of several addresses, or of a member of first or all; names have only the addresses that pass"`
+	// These are omitted from JSON if they are empty, so that they do not change the stored fingerprints of other configurations.
+	NAT      map[string]string `yaml:"nat" json:",omitempty" help:"maps the objects' own addresses one to one: from an address or range to another of the same length; the most specific source applies, and addresses without a mapping are not published"`
+	First    []string          `yaml:"first" json:",omitempty" help:"other targets; the addresses are those of the first one that works"`
+	All      []string          `yaml:"all" json:",omitempty" help:"other targets; the addresses are those of each one that works"`
+	Resolve  *Resolve          `yaml:"resolve" json:",omitempty" help:"the addresses of a host name, instead of a CNAME to it; {} for the host name of each object"`
+	HostPart *HostPart         `yaml:"hostPart" json:",omitempty" help:"the current IPv6 prefix of another target, with a host part"`
 }
 
 // Check is the health check for the addresses of a target.

@@ -19,8 +19,10 @@ type Decision struct {
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
 	Detail *Detail        // further messages for users; nil for most hosts
-	// Site is the name of the host's target, if that target has wanIP or a health check, or follows an object. It is "" for other targets.
+	// Site is the name of the host's target, if that target has wanIP or a health check, follows an object, or is combined.
 	Site string
+	// Own has the values of the objects from which a combined target has derived the host's addresses, separated by commas.
+	Own string
 	// Behind lists the objects that serve the host. At least one of them must have ready endpoints. It is nil if readiness is not checked.
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.

@@ -28,7 +28,7 @@ func (req *requestInView) findPublishedValues() {
 
 // rewritesLostAddress returns Decision.HasLostAddress for a verdict that rewrites the host.
 func (hv *hostInView) rewritesLostAddress(decided *verdict) bool {
-	if target := decided.winner.answer; target.follows && hv.host.run.objects[target.name].IsGone {
+	if target := decided.winner.answer; target.follows && hv.host.run.addressesOf(target.name).IsGone {
 		return true
 	}
 	isLost := func(req *requestInView) bool {
@@ -86,7 +86,7 @@ func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
 	rewritesToPublished := func(o outcome) bool {
 		if o.translates() {
-			return slices.ContainsFunc(req.published, o.answer.nat.HasDestination)
+			return o.answer.nat != nil && slices.ContainsFunc(req.published, o.answer.nat.HasDestination)
 		}
 		return o.action == Rewrite && slices.ContainsFunc(req.host.run.valuesOf(o.answer), isPublished)
 	}

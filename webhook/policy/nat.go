@@ -67,9 +67,9 @@ func (t Target) validateNAT(path string, errs *setting.Errors) {
 	parseNAT(t.NAT, path+".nat", errs)
 }
 
-// validateWithNAT validates a rule whose target has nat.
+// validateWithNAT validates a rule whose target derives its addresses from those of the objects, as with nat.
 func (r Rule) validateWithNAT(path string, errs *setting.Errors) {
-	problem := "must be removed: target " + r.Target + " has nat, which needs the address of an object"
+	problem := "must be removed: target " + r.Target + " needs the address of an object"
 	if r.EvenWithoutAddress {
 		errs.Add(path+".evenWithoutAddress", "true", problem)
 	}
@@ -78,18 +78,20 @@ func (r Rule) validateWithNAT(path string, errs *setting.Errors) {
 	}
 }
 
-// hasNAT reports whether a target has nat. Annotations can name it even if no rule does.
+// hasNAT reports whether a target needs the addresses of the objects, as with nat. Annotations can name it even if no rule does.
 func (c Config) hasNAT() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(c.Targets)), func(t Target) bool { return t.NAT != nil })
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Targets)), func(t Target) bool {
+		return t.NAT != nil || t.HostPart != nil && t.HostPart.Address == "" || t.Resolve != nil && t.Resolve.Target == ""
+	})
 }
 
-// translates reports whether the outcome is a rewrite to a target with nat.
-func (o *outcome) translates() bool { return o.action == Rewrite && o.answer.nat != nil }
+// translates reports whether the outcome is a rewrite to a target that needs the addresses of the objects.
+func (o *outcome) translates() bool { return o.action == Rewrite && o.answer.usesOwn }
 
 // usesOwnAddresses reports whether all addresses that the outcome publishes derive from those of the objects.
 func (o *outcome) usesOwnAddresses() bool { return o.action == Keep || o.translates() }
 
-// translates reports whether the host is rewritten to a target with nat.
+// translates reports whether the host is rewritten to such a target.
 func (v *verdict) translates() bool { return v.action == Rewrite && v.winner.translates() }
 
 // usesOwnAddresses reports whether the host gets the addresses of its objects, unchanged or translated.

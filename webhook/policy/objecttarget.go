@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/policy/combine"
 )
 
 // Object selects the Kubernetes object whose addresses a target has.
@@ -40,19 +41,27 @@ type ObjectAddresses struct {
 	Values  []string // canonical addresses, or one host name; empty: none was ever known
 	Problem string   // why they are unknown, or may be outdated
 	IsGone  bool     // the object was read, and does not exist or has no address
+	// Combined is set for a combined target. Values are then those that do not depend on an object, and IsGone means that no member works.
+	Combined *combine.Node
 }
 
 func (o ObjectAddresses) whyUnknown(target string) string {
 	return "the address of target " + target + " is unknown: " + cmp.Or(o.Problem, "nothing has been read yet")
 }
 
+// addressesOf returns what a target follows. It is the same for all names of a run.
+func (r *run) addressesOf(target string) ObjectAddresses {
+	current, isCached := r.objects[target]
+	if !isCached && r.facts.Addresses != nil {
+		current = r.facts.Addresses(target)
+		r.objects[target] = current
+	}
+	return current
+}
+
 // followed returns the current values of a target that follows an object, and a message if they may be outdated.
 func (r *run) followed(a *answer) (values *answer, note string) {
-	current, isCached := r.objects[a.name]
-	if !isCached && r.facts.Addresses != nil {
-		current = r.facts.Addresses(a.name)
-		r.objects[a.name] = current
-	}
+	current := r.addressesOf(a.name)
 	if len(current.Values) == 0 {
 		return &answer{invalid: current.whyUnknown(a.name)}, ""
 	}

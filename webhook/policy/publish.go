@@ -22,6 +22,7 @@ type publisher struct {
 	verdict verdict
 
 	withoutGateway bool                 // a record has no address of a Gateway that its rule matches
+	selected       *selectedRecords     // if set, emit only collects the records
 	unmapped       []string             // the values that a target with nat has no mapping for
 	isMeasured     bool                 // the addresses depend on health checks or a detection; without a result, even a local view keeps them
 	fetched        bool                 // published has been read
@@ -132,7 +133,11 @@ func (p *publisher) publishAddresses(recs []rec) error {
 	case !p.verdict.usesOwnAddresses():
 		return p.rewriteAddresses(recs)
 	}
-	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted || p.host.hasStrayAddress())
+	mayHaveUnwanted = mayHaveUnwanted || p.host.hasStrayAddress()
+	if action == Rewrite && p.verdict.winner.answer.isCombined {
+		return p.rewriteOwnToCombined(func() error { return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted) })
+	}
+	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted)
 }
 
 // rewriteAddresses publishes the values of the verdict's target instead of the records.
@@ -141,7 +146,11 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 		return p.holdAddresses(recs, why)
 	}
 	if p.verdict.winner.answer.isOfSite() {
-		return p.rewriteToSite(recs, p.verdict.winner.answer)
+		values, unknownTypes, why := p.host.run.site(p.verdict.winner.answer)
+		return p.emitKnown(recs, values, unknownTypes, why)
+	}
+	if p.verdict.winner.answer.isCombined {
+		return p.rewriteToCombined(recs, nil)
 	}
 
 	values, why := p.resolve(p.verdict.winner.answer)
@@ -232,10 +241,12 @@ func (p *publisher) resolve(a *answer) (values *answer, why string) {
 		return nil, a.invalid
 	}
 	if slices.Contains(a.host, p.host.name) {
-		return nil, "a CNAME cannot point to itself; add a separate rule for the name of the target"
+		return nil, whyNotToItself
 	}
 	return a, ""
 }
+
+const whyNotToItself = "a CNAME cannot point to itself; add a separate rule for the name of the target"
 
 // keep publishes the records unchanged, as far as DNS allows them together.
 func (p *publisher) keep(recs []rec) {
@@ -303,7 +314,13 @@ func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 
 // emit publishes one record, with the labels and properties of rc. If the verdict's target has nat, the targets are translated.
 func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL) {
-	if p.verdict.translates() && isAddressType(typ) {
+	if p.selected != nil { // a combined target gets all of them at once
+		selected := *rc
+		selected.typ, selected.targets = typ, targets
+		p.selected.recs, p.selected.values = append(p.selected.recs, selected), append(p.selected.values, targets...)
+		return
+	}
+	if p.verdict.translates() && !p.verdict.winner.answer.isCombined && isAddressType(typ) {
 		if targets = p.translate(targets); len(targets) == 0 {
 			return
 		}

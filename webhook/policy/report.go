@@ -1,6 +1,9 @@
 package policy
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // decision describes a verdict about the host for users.
 func (hv *hostInView) decision(decided *verdict) Decision {
@@ -27,6 +30,9 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 
 	if decided.action == Rewrite {
 		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
+		if len(decided.own) == 1 {
+			out.Own = strings.Join(decided.own[0], ",")
+		}
 		out.HasLostAddress = hv.rewritesLostAddress(decided)
 		if out.HasLostAddress && out.Share != nil {
 			decided.addHealthNote("the load balancer has no address now, so the records are used only if no other cluster serves the name")
@@ -41,7 +47,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	out.Detail = hv.host.detailOf(decided)
 	if out.Detail != nil {
 		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason
-		awaitsDetection := isHeld && hv.host.run.sites[out.Site].V4.IsPending
+		awaitsDetection := isHeld && (decided.isPending || hv.host.run.sites[out.Site].V4.IsPending)
 		out.Detail.IsLagging = awaitsObjects || awaitsDetection
 	}
 	return out

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/combine"
 )
 
 // view is a compiled View.
@@ -75,7 +76,7 @@ func compile(c Config) *Policy {
 		fingerprint:            c.fingerprint(),
 	}
 	for name, t := range c.Targets {
-		p.targets[name] = compileTarget(name, t)
+		p.targets[name] = compileTarget(name, t, Combined(c.Targets))
 	}
 
 	for _, v := range c.Views {
@@ -104,7 +105,7 @@ func compile(c Config) *Policy {
 	return p
 }
 
-func compileTarget(name string, t Target) *answer {
+func compileTarget(name string, t Target, combined combine.Targets) *answer {
 	a, bad, err := parseAnswer(t.Static)
 	if err != nil {
 		a = &answer{invalid: fmt.Sprintf("%q is no target: %v", t.Static[bad], err)}
@@ -113,7 +114,9 @@ func compileTarget(name string, t Target) *answer {
 		a = parseNAT(t.NAT, "", new(setting.Errors))
 	}
 	a.name = name
-	a.checked = t.Check != nil
+	a.isCombined = t.IsCombined()
+	a.checked = t.Check != nil && !a.isCombined && t.WANIP == nil
+	a.usesOwn = t.NAT != nil || combined.UsesOwn(name)
 
 	if t.WANIP != nil {
 		hasAllFamilies := len(t.WANIP.Families) == 0
@@ -123,7 +126,7 @@ func compileTarget(name string, t Target) *answer {
 			v6:     hasAllFamilies || slices.Contains(t.WANIP.Families, familyIPv6),
 		}
 	}
-	if _, object := t.Follows(); object != nil {
+	if _, object := t.Follows(); object != nil || a.isCombined {
 		a.follows = true
 		a.private = true // its addresses may be private
 	}

@@ -23,8 +23,10 @@ func (t ruleTargets) Identity(r ruleedit.Rule) string {
 	switch o := t.outcomeOf(r); {
 	case o.action != Rewrite:
 		return string(o.action)
-	case o.translates():
+	case o.answer.nat != nil:
 		return o.answer.nat.String()
+	case o.translates():
+		return "target " + o.answer.name
 	default:
 		return strings.Join(t.run.valuesOf(o.answer), ", ")
 	}

@@ -210,6 +210,8 @@ func (v *view) mayKeep(o *outcome, target string) bool {
 	switch {
 	case o.action == Keep, o.keepsAsIPv6(target):
 		return v.addresses.allows(target)
+	case o.translates() && o.answer.isCombined: // its members can change at any time
+		return true
 	case o.translates():
 		address, ok := o.answer.nat.Map(target)
 		return ok && v.addresses.allows(address)

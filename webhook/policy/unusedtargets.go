@@ -30,6 +30,11 @@ func (c Config) UnusedTargets(objects claim.Facts) []error {
 		}
 	}
 
+	used := slices.DeleteFunc(slices.Collect(maps.Keys(c.Targets)), func(name string) bool { _, isUnused := unused[name]; return isUnused })
+	for member := range Reached(c.Targets, used...) {
+		delete(unused, member)
+	}
+
 	advice := "name it in a rule with action rewrite, or remove it"
 	if len(inRules) > 0 {
 		advice = "the rules rewrite to " + strings.Join(sortedSet(inRules), ", ")

@@ -34,12 +34,12 @@ func (c Config) Validate() error {
 	c.Names.validate("names", &errs)
 	c.Filters.validate(&errs)
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
-		c.Targets[name].validate("targets", name, &errs)
+		c.Targets[name].validate("targets", name, c.Targets, &errs)
 	}
 	return errors.Join(errs...)
 }
 
-func (t Target) validate(path, name string, errs *setting.Errors) {
+func (t Target) validate(path, name string, targets map[string]Target, errs *setting.Errors) {
 	if !isWord(name) || name == string(Keep) {
 		errs.Add(path, name, `must be a name of lower-case letters, digits, "-" and "_" that is not "keep"`)
 	}
@@ -49,6 +49,8 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 	hasServiceAndGateway := t.Service != nil && t.Gateway != nil
 	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || hasServiceAndGateway
 	switch {
+	case t.IsCombined():
+		t.validateCombined(path, name, targets, errs)
 	case t.NAT != nil:
 		t.validateNAT(path, errs)
 	case object != nil && hasFurtherSource:
@@ -62,36 +64,41 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 		errs.Add(path+".wanIP", "", "set either static or wanIP, not both")
 	case t.WANIP != nil:
 		t.WANIP.validate(path+".wanIP", errs)
-		if t.Check != nil {
-			errs.Add(path+".check", "", "has no effect with wanIP, because ipcontroller checks the address")
+		if t.Check != nil && isMember(targets, name) {
+			t.Check.validate(path+".check", nil, errs)
+		} else if t.Check != nil {
+			errs.Add(path+".check", "", "has no effect with wanIP, unless the target is in first or all, because a site has only one address")
 		}
 	case len(t.Static) == 0:
 		errs.Add(path+".static", "",
-			"must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service, gateway or nat in place of static")
+			"must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service, gateway, nat, first, all, resolve or hostPart instead")
 	default:
-		t.validateStatic(path, errs)
+		t.validateStatic(path, isMember(targets, name), errs)
 	}
 }
 
-func (t Target) validateStatic(path string, errs *setting.Errors) {
+func (t Target) validateStatic(path string, isMember bool, errs *setting.Errors) {
 	if _, invalidIndex, err := parseAnswer(t.Static); err != nil {
 		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[invalidIndex]) // Config.Doubts warns about this value
 		if !isTolerated {
 			errs.Add(fmt.Sprintf("%s.static[%d]", path, invalidIndex), t.Static[invalidIndex], err.Error())
 		}
 	}
-	if t.Check != nil {
+	switch {
+	case t.Check != nil && isMember && !t.isHostName():
+		t.Check.validate(path+".check", nil, errs)
+	case t.Check != nil:
 		t.Check.validate(path+".check", t.Static, errs)
 	}
 }
 
-// validate validates a target's health check. static are the target's fixed values, or nil if its addresses come from an object.
+// validate validates a target's health check. static are the target's fixed values, or nil if one address is enough.
 func (c Check) validate(path string, static []string, errs *setting.Errors) {
 	a, _, err := parseAnswer(static)
 	hasValidStatic := err == nil && static != nil
 	if hasValidStatic && len(a.v4) < 2 && len(a.v6) < 2 {
 		errs.Add(path, strings.Join(static, ", "),
-			"requires several static addresses of one family, because the last address of a name is never removed")
+			"requires several static addresses of one family, or a place in first or all, because a name's last address is never removed")
 	}
 	switch {
 	case c.TCP != 0 && c.HTTPS != "":
@@ -205,7 +212,7 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.EvenWithoutObject {
 		r.validateListing(path, errs)
 	}
-	if r.Action == Rewrite && targets[r.Target].NAT != nil {
+	if r.Action == Rewrite && (targets[r.Target].NAT != nil || Combined(targets).UsesOwn(r.Target)) {
 		r.validateWithNAT(path, errs)
 	}
 

@@ -85,7 +85,9 @@ type verdict struct {
 	isPaused  bool         // the host is held by the annotation webhook-pause
 	holds     holding
 
-	isSuspicious bool // the host is held by a dangling edit
+	isSuspicious bool       // the host is held by a dangling edit
+	isPending    bool       // a hold is only for an address that has just been asked for
+	own          [][]string // the values from which a combined target has derived its own, for each set identifier
 }
 
 // holding is whether existing records are left unchanged.
@@ -140,7 +142,7 @@ func (req *requestInView) withOverrides(o outcome) outcome {
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
 		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway}
-	case req.overrides.answer != nil && req.overrides.answer.nat != nil: // like keep, it needs an address, and one of a matching Gateway
+	case req.overrides.answer != nil && req.overrides.answer.usesOwn: // like keep, it needs an address, and one of a matching Gateway
 		return outcome{
 			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway,
 		}

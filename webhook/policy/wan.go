@@ -56,10 +56,9 @@ func (r *run) site(a *answer) (values *answer, unknownTypes []string, why string
 	return values, unknownTypes, why
 }
 
-// rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, the existing records of
-// that family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
-func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
-	values, unknownTypes, why := p.host.run.site(a)
+// emitKnown publishes a target's values instead of the records. If the address of one family is unknown, the existing records of that
+// family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
+func (p *publisher) emitKnown(recs []rec, values *answer, unknownTypes []string, why string) error {
 	if own := p.ownIPv6(recs); len(own) > 0 {
 		values = values.withIPv6(own)
 		unknownTypes = slices.DeleteFunc(unknownTypes, onlyType(endpoint.RecordTypeAAAA))

@@ -10,15 +10,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/server/resolver"
 	"github.com/spokedns/spokedns/webhook/server/zonecopy"
 )
 
 // Originals are the zones that are copied. The zero value selects the zones of the backends.
 type Originals struct {
-	Delays    bool    // keep names as long as the configuration says; otherwise the final result is reached at once
-	Empty     bool    // assume empty zones, and do not read those of the backends
-	OfCluster bool    // the objects are those of a real cluster, whose identity can be compared with heartbeats
-	Earlier   *Server // another run on copies of the same views, whose result is copied
+	Delays    bool            // keep names as long as the configuration says; otherwise the final result is reached at once
+	Empty     bool            // assume empty zones, and do not read those of the backends
+	OfCluster bool            // the objects are those of a real cluster, whose identity can be compared with heartbeats
+	Lookup    resolver.Lookup // replaces the lookups of host names; nil: they are made
+	Earlier   *Server         // another run on copies of the same views, whose result is copied
 }
 
 // zoneCopies has the copies that are changed instead of the zones.
@@ -54,6 +56,10 @@ func NewOnCopies(
 	s.background = ctx
 	s.opener.AssumeEmpty = zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
+	s.combined.Checks, s.combined.Hosts.IsDirect = nil, true
+	if zones.Lookup != nil {
+		s.combined.Hosts.Lookup = zones.Lookup
+	}
 	go s.followObjectTargets(ctx)
 	return s, nil
 }

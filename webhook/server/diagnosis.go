@@ -75,8 +75,8 @@ func (s *Server) clusterState(ctx context.Context) *diagnosis.Cluster {
 
 // targetAddresses returns the addresses or ranges of a target. If they are not current, the webhook has a problem, or has just started.
 func (s *Server) targetAddresses(name string) (addresses []string, areCurrent bool) {
-	if s.objectTargets.Has(name) {
-		current := s.objectTargets.Addresses(name)
+	if f := s.Configuration(); s.objectTargets.Has(name) || f.Targets[name].IsCombined() {
+		current := s.addressesOf(f, name)
 		return current.Values, current.Problem == "" && len(current.Values) > 0
 	}
 	t, _, site, isSite := s.sites.lookUp(name)

@@ -69,13 +69,17 @@ func (s *Server) endpointsUnknown() string {
 
 // addressMoves implements Moves of view.Config: it returns how a failover changes the records of a target.
 func (s *Server) addressMoves(target string) view.Moves {
-	if followsObject := s.objectTargets.Has(target); followsObject {
+	switch settings := s.targetsFile.Load().Targets[target]; {
+	case settings.IsCombined():
+		return s.combined.Moves(target)
+	case settings.WANIP != nil:
+		return s.sites.moves(target)
+	case s.objectTargets.Has(target):
 		return s.objectMoves(target)
-	}
-	if hasHealthCheck := s.targets.Has(target); hasHealthCheck {
+	case s.targets.Has(target):
 		return s.movesToHealthyAddresses(target)
 	}
-	return s.sites.moves(target)
+	return view.Moves{}
 }
 
 // movesToHealthyAddresses returns the Moves of a target with static addresses and a health check.

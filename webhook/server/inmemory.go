@@ -11,12 +11,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
+	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
 // Network replaces the connections of a Server to DNS services and to the addresses that it checks.
 type Network struct {
 	Backend func(config.View) backend.Backend
 	Dial    healthcheck.Dial
+	Lookup  resolver.Lookup
 	// IdleWaitPerRecord overrides idleWaitPerRecord, so that a test with a few records gets the long idle wait of a large cluster.
 	IdleWaitPerRecord time.Duration
 }
@@ -25,7 +27,7 @@ type Network struct {
 // of external-dns. After ctx has ended, the caller calls stop.
 func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (protocol http.Handler, stop func(), err error) {
 	s.opener.Replace = network.Backend
-	s.targets.Dial = network.Dial
+	s.targets.Dial, s.combined.Hosts.Lookup = network.Dial, network.Lookup
 	s.idleWaitPerRecord = network.IdleWaitPerRecord
 	const noPagesAddress, noPassword = "", ""
 	stop, err = s.start(ctx, f, nil, noPagesAddress)

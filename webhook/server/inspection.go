@@ -54,10 +54,11 @@ func (s *Server) storedState(ctx context.Context) (stored savedState, _ error) {
 	return stored, err
 }
 
-// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations. Its diagnosis reports an error.
+// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations and combined
+// targets. Its diagnosis reports an error.
 func (s *Server) ReadEdits(ctx context.Context) {
 	if stored, err := s.storedState(ctx); err == nil {
-		s.resume(savedState{Edits: stored.Edits})
+		s.resume(savedState{Edits: stored.Edits, Combined: stored.Combined})
 	}
 }
 

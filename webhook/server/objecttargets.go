@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// followObjectTargets publishes the new addresses of the objects that targets follow, until ctx ends.
+// followObjectTargets publishes the new addresses of the objects that targets follow, and of combined targets, until ctx ends.
 func (s *Server) followObjectTargets(ctx context.Context) {
 	for {
 		select {
@@ -27,18 +27,21 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 		}
 		s.mu.Unlock()
 		s.sites.signal() // starts a failover, which updates existing records
-		s.watcher.Stir() // starts a synchronization, because only external-dns creates records, and changes their type
+		if s.watcher != nil {
+			s.watcher.Stir() // starts a synchronization, because only external-dns creates records, and changes their type
+		}
 	}
 }
 
-// withCurrentAddresses returns the targets for health checks. A target that follows an object gets the object's addresses in Static.
+// withCurrentAddresses returns the targets for health checks. Each has its current addresses in Static.
 func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[string]policy.Target {
 	targets = maps.Clone(targets)
 	for name, target := range targets {
-		if _, object := target.Follows(); object == nil {
-			continue
+		if _, object := target.Follows(); object != nil {
+			target.Static = s.objectTargets.Addresses(name).Values
+		} else if node := s.combined.Node(name); node != nil {
+			target.Static = node.Unchecked()
 		}
-		target.Static = s.objectTargets.Addresses(name).Values
 		if len(target.Static) == 0 || familyOf(target.Static[0]) == hostName {
 			target.Check = nil // only addresses can be checked
 		}

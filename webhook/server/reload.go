@@ -132,11 +132,9 @@ func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 
 // followTargets starts to read and check the addresses of a configuration's targets, and stops that for all other targets.
 func (s *Server) followTargets(f *config.File, sites map[string]siteTarget) error {
-	return errors.Join(
-		s.sites.update(s.background, sites),
-		s.objectTargets.Use(s.background, f.Targets),
-		s.updateHealthChecks(f),
-	)
+	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets))
+	s.combined.Use(s.background, f.Targets)
+	return errors.Join(err, s.updateHealthChecks(f))
 }
 
 // ifTargetsOf wraps a function with which the rules of f read a target by its name. Calls with these rules can still run after a reload,

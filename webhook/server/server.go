@@ -26,6 +26,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/clusterid"
+	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/events"
@@ -56,9 +57,10 @@ type Server struct {
 	sites               *sites
 	targets             *healthcheck.Targets
 	objectTargets       *objecttarget.Targets
+	combined            *combined.Targets
 	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
 	servingChanged      chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
-	objectTargetChanged chan struct{}                  // has an element after the object of a target has got or lost addresses
+	objectTargetChanged chan struct{}                  // has an element after the object or the members of a target have changed
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
 	ownersInMemory      sync.Map    // has the ownerstore.Store of each service that needs one, if there is no ConfigMap
@@ -125,6 +127,9 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	s.views.Store(new(view.Switch))
 	s.certificates = newCertificates(s.Configuration)
 	s.targets = healthcheck.New(log, s.sites.signal)
+	s.combined = combined.New(combined.Sources{
+		Read: s.readMember, Checks: s.targets, Changes: s.sites.changes.Load, OnChange: func() { notify(s.objectTargetChanged) },
+	})
 
 	registry.MustRegister(
 		collectors.NewGoCollector(),
@@ -225,11 +230,11 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
 		go s.publishNewAddresses(ctx)
-		go s.followObjectTargets(ctx)
 		go s.keepPodEvents(ctx)
 		go s.keepObjectEvents(ctx)
 		go s.keepDNSNames(ctx)
 	}
+	go s.followObjectTargets(ctx)
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
 	go s.maintainSharedNames(ctx)
@@ -292,7 +297,7 @@ func (s *Server) newProvider(
 		Found:          found,
 		RenewZones:     renewZones,
 		Site:           ifTargetsOf(s, f, s.sites.site),
-		Addresses:      ifTargetsOf(s, f, s.objectTargets.Addresses),
+		Addresses:      ifTargetsOf(s, f, func(target string) policy.ObjectAddresses { return s.addressesOf(f, target) }),
 		Check:          s.targets.Health,
 		Registry:       ownership.New(f.ExternalDNS),
 		MaxDeleteShare: f.Rails.MaxDeleteShare,

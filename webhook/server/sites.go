@@ -55,6 +55,7 @@ type sites struct {
 	log            *slog.Logger
 	addressChanged chan struct{} // has an element after an address has changed
 	isPlanOutdated atomic.Bool   // an address has changed since external-dns's names were last decided
+	changes        atomic.Uint64 // counts the calls of signal
 
 	mu      sync.Mutex
 	readers map[source]*siteReader
@@ -258,6 +259,7 @@ func (s *sites) newReader(t siteTarget) (*siteReader, error) {
 
 // signal reports that an address has changed.
 func (s *sites) signal() {
+	s.changes.Add(1)
 	s.isPlanOutdated.Store(true)
 	notify(s.addressChanged)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
+	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/events"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
@@ -29,6 +30,7 @@ import (
 type savedState struct {
 	Deletions  []deletion.Blocked           `json:"blockedDeletions,omitempty"`
 	Targets    healthcheck.State            `json:"targets,omitempty"`
+	Combined   combined.State               `json:"combinedTargets,omitzero"`
 	Backends   map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits      view.Edits                   `json:"edits,omitzero"`
 	Created    view.Created                 `json:"created,omitempty"`
@@ -119,6 +121,7 @@ func (s *Server) resume(before savedState) {
 // restore passes a state to the health checks, the backends, the watcher and the provider. p is nil before the first configuration.
 func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before savedState) {
 	s.targets.Resume(before.Targets)
+	s.combined.Resume(before.Combined)
 	s.resumeBackends(backends, before.Backends)
 	if hasConfiguration := s.kept.rules != nil; hasConfiguration {
 		// The watcher must also keep the labels and annotations that the restored, earlier rules read.
@@ -212,7 +215,7 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{
 		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
-		Holders: p.Holders(), Silences: p.Silences(), LocalZones: p.LocalZones(),
+		Holders: p.Holders(), Silences: p.Silences(), LocalZones: p.LocalZones(), Combined: s.combined.State(),
 	}
 	s.mu.Unlock()
 	if ends := p.RestoreEnds(); !ends.IsZero() {
@@ -299,6 +302,7 @@ func (s *Server) followLeader(ctx context.Context) error {
 	}
 	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
 		s.targets.Resume(state.Targets)
+		s.combined.Resume(state.Combined)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -28,7 +29,11 @@ type Move struct {
 }
 
 // Moves are the changes of a site's IPv4 and IPv6 address, and of the host name of a target that follows an object.
-type Moves struct{ V4, V6, Host Move }
+type Moves struct {
+	V4, V6, Host Move
+	// ForOwn returns the Moves for a name whose objects have these values. It is only set for targets that may need them.
+	ForOwn func(own []string) Moves
+}
 
 // forType returns the Move for a record type.
 func (m Moves) forType(typ string) Move {
@@ -109,8 +114,12 @@ func (f *failover) run(ctx context.Context, allow func() bool) (Moved, error) {
 	}
 	moves := map[string]Moves{}
 	for target := range maps.Values(names) {
-		if _, ok := moves[target]; !ok {
-			moves[target] = f.moves(target)
+		name, own, hasOwn := strings.Cut(target, " ")
+		if _, ok := moves[name]; !ok {
+			moves[name] = f.moves(name)
+		}
+		if forOwn := moves[name].ForOwn; hasOwn && forOwn != nil {
+			moves[target] = forOwn(strings.Split(own, ","))
 		}
 	}
 

@@ -7,7 +7,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
-// siteTargets maps each name to which a rule gave a site's address in the last Adjust to the target of that rule, such as "hub".
+// siteTargets maps each name to which a rule gave a site's address in the last Adjust to the target of that rule, such as "hub". If the
+// target needs the values of the name's objects, they follow after a space.
 type siteTargets map[hostKey]string
 
 // targetAfter returns the target of a name after a decision, or "".
@@ -17,6 +18,9 @@ func (t siteTargets) targetAfter(d *policy.Decision) string {
 	lacksInformation := d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused
 	if d.Site == "" && lacksInformation {
 		return t[hostKey{d.View, d.Host}]
+	}
+	if d.Own != "" {
+		return d.Site + " " + d.Own
 	}
 	return d.Site
 }

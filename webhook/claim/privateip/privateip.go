@@ -3,6 +3,12 @@ package privateip
 
 import "net/netip"
 
+// IsText reports whether a text is an address for which Is is true.
+func IsText(text string) bool {
+	a, err := netip.ParseAddr(text)
+	return err == nil && Is(a)
+}
+
 // Is reports whether an address is private, or only valid on one host or link, or in the range for carrier-grade NAT (RFC 6598), which
 // VPNs also use.
 func Is(a netip.Addr) bool {

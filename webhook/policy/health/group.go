@@ -25,6 +25,7 @@ func familyOf(addr netip.Addr) family { return family{isIPv4: addr.Is4()} }
 type member struct {
 	Tracker
 	answered       bool  // it has responded at least once
+	passes         bool  // it has responded to the last check of this process
 	missedChecks   int   // consecutive checks without a response
 	provenFailures int   // those of the missed checks in which another address responded; only they can make it Down
 	err            error // of the last check
@@ -60,7 +61,7 @@ func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed 
 	const checkPassed, checkFailed = true, false
 	m := g.member(addr)
 	wasFailing := g.failing(m) != nil
-	m.err = err
+	m.err, m.passes = err, err == nil
 	if err == nil {
 		m.answered = true
 		m.missedChecks, m.provenFailures = 0, 0
@@ -135,6 +136,17 @@ func (g *Group) State(addr netip.Addr, ttl time.Duration) (State, error) {
 		state = Recovering
 	}
 	return state, g.failing(m)
+}
+
+// Responds returns Up if an address has passed its last check, and Down if it has missed enough of them, whatever the others do.
+func (g *Group) Responds(addr netip.Addr) (State, error) {
+	switch m := g.members[addr]; {
+	case m != nil && m.passes:
+		return Up, nil
+	case m != nil && m.missedChecks >= g.Failures:
+		return Down, m.err
+	}
+	return Unknown, nil
 }
 
 // NeverAnswered returns the addresses that have never responded, with their errors.

@@ -31,6 +31,8 @@ const (
 	forgetAfter = time.Hour
 	// maxFalls limits Tracker.falls, and thus the delay after a recovery to 16 times the TTL.
 	maxFalls = 5
+	// LongestDefaultDelay is the longest delay after a recovery with the DefaultTTL.
+	LongestDefaultDelay = DefaultTTL << (maxFalls - 1)
 )
 
 // Tracker tracks the health of one address or object. The zero value has no results.

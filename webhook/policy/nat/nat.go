@@ -38,7 +38,7 @@ func (t *Table) Map(value string) (mapped string, ok bool) {
 	addr, _ := netip.ParseAddr(value) // no prefix contains the zero Addr
 	for _, m := range t.mappings {
 		if m.source.Contains(addr) {
-			return withPrefix(addr, m.destination).String(), true
+			return WithPrefix(addr, m.destination).String(), true
 		}
 	}
 	return "", false
@@ -50,9 +50,14 @@ func (t *Table) HasDestination(value string) bool {
 	return slices.ContainsFunc(t.mappings, func(m mapping) bool { return m.destination.Contains(addr) })
 }
 
-// withPrefix returns the address in a prefix that has the host bits of addr.
-func withPrefix(addr netip.Addr, prefix netip.Prefix) netip.Addr {
-	result := prefix.Addr().AsSlice()
+// HasFamily reports whether the table has a mapping for IPv4, or otherwise for IPv6.
+func (t *Table) HasFamily(isIPv4 bool) bool {
+	return slices.ContainsFunc(t.mappings, func(m mapping) bool { return m.source.Addr().Is4() == isIPv4 })
+}
+
+// WithPrefix returns the address in a prefix that has the host bits of addr.
+func WithPrefix(addr netip.Addr, prefix netip.Prefix) netip.Addr {
+	result := prefix.Masked().Addr().AsSlice()
 	for i, b := range addr.AsSlice() {
 		prefixBits := max(prefix.Bits()-8*i, 0) // from this byte on
 		result[i] |= b & (0xff >> prefixBits)

@@ -185,7 +185,7 @@ func (t *Targets) Notes() (notes []string) {
 		}
 		note := fmt.Sprintf("the health check of target %s fails for %s", name, strings.Join(failing, ", "))
 		if len(failing) == len(target.addresses) {
-			note += ": no address responds, so names keep the addresses that they have"
+			note += ": no address responds, so names keep the addresses that they have, unless another target replaces it"
 		}
 		notes = append(notes, note)
 	}
@@ -266,6 +266,17 @@ func (t *Targets) Health(name, address string, ttl time.Duration) (health.State,
 		return health.Unknown, errors.New("not checked")
 	}
 	return t.byName[name].group.State(addr, ttl)
+}
+
+// Responds implements combine.Checks.
+func (t *Targets) Responds(name, address string) (health.State, error) {
+	addr, err := netip.ParseAddr(address)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.byName[name] == nil || err != nil {
+		return health.Unknown, errors.New("not checked")
+	}
+	return t.byName[name].group.Responds(addr)
 }
 
 // Choose returns the target's addresses of one family that should replace the existing addresses of an RRset. It returns nil if an existing

@@ -45,7 +45,7 @@ var table = []Definition{{
 	Meaning: "A site's address is stale or unknown", Names: []string{held},
 }, {
 	Kind: TargetAddressUnknown, Severity: Failure, Patience: AtOnce, Check: "target", Alert: "SpokednsTargetAddressUnknown",
-	Meaning: "The Service or Gateway of a target has no address", Names: []string{held, doubtful},
+	Meaning: "The Service or Gateway of a target has no address, or its host name cannot be looked up", Names: []string{held, doubtful},
 }, {
 	Kind: RequestsFail, Severity: Warning, Patience: Briefly, Check: "names", Alert: RequestAlert,
 	Meaning: "A DNS service refuses some changes of a zone", Names: []string{failed}, IsSummary: true,
