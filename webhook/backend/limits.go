@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -104,6 +105,9 @@ func (l Limits) Check(zone string, r RRset) error {
 	return nil
 }
 
+// InsteadOfCNAME is the advice for a name that cannot have a CNAME.
+const InsteadOfCNAME = "use addresses, which a target with resolve finds for a host name"
+
 // checkKey checks the name, the type and the set identifier.
 func (l Limits) checkKey(zone string, r RRset) error {
 	atApex := r.Name == zone
@@ -115,8 +119,8 @@ func (l Limits) checkKey(zone string, r RRset) error {
 			return fmt.Errorf("type %s is not supported: %s", r.Type, why)
 		}
 		return fmt.Errorf("type %s is not supported; supported types: %s", r.Type, strings.Join(l.Types, ", "))
-	case atApex && l.ApexTypes == nil && r.Type == "CNAME":
-		return fmt.Errorf("a CNAME cannot be at the zone's own name (RFC 1034 §3.6.2); use addresses, such as a target with resolve")
+	case atApex && !l.Flattens() && r.Type == "CNAME":
+		return errors.New("a CNAME cannot be at the zone's own name (RFC 1034 §3.6.2); " + InsteadOfCNAME)
 	case atApex && l.ApexTypes == nil && r.Type == "NS":
 		return fmt.Errorf("the NS records at the zone's own name are managed by the DNS service")
 	case atApex && l.ApexTypes != nil && !slices.Contains(l.ApexTypes, r.Type):

@@ -37,10 +37,9 @@ func (p *publisher) rewriteToCombined(recs []rec, own []string) error {
 	if current.Combined == nil {
 		return p.holdAddresses(recs, current.whyUnknown(name))
 	}
-	if text, hasFailure := p.host.run.describe(name, own); hasFailure {
-		p.verdict.addHealthNote(text)
-	} else if text != "" {
-		p.verdict.addNote(text)
+	var hasFailure bool
+	if p.verdict.members, hasFailure = p.host.run.describe(name, own); hasFailure {
+		p.verdict.addHealthNote(p.verdict.members)
 	}
 
 	v := current.Combined.For(own)

@@ -50,6 +50,7 @@ type Detail struct {
 	Conflict string      // a message about claims that contradict each other
 	Chosen   string      // a message that names the object of the preferred kind, and the objects that it supersedes
 	Failing  string      // a message about failed health checks, or about objects without ready endpoints
+	Members  string      // what each member of a combined target does, and why. If one fails, Failing has the text, too
 	Note     string      // any other message, for example about addresses that the view does not allow
 	Ignored  []string    // one message for each ignored annotation or class
 	Refused  []Refusal   // the claims that are not allowed to use the host
@@ -131,6 +132,9 @@ func (d *Detail) String() string {
 	}
 	if d.Conflict != "" {
 		parts = append(parts, "conflict: "+d.Conflict)
+	}
+	if !strings.Contains(d.Failing, d.Members) {
+		parts = append(parts, d.Members)
 	}
 	for _, message := range []string{d.Chosen, d.Failing, d.Note, d.InNoView} {
 		if message != "" {

@@ -7,6 +7,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
@@ -256,7 +257,7 @@ func (p *publisher) keep(recs []rec) {
 		if rc.typ == endpoint.RecordTypeCNAME {
 			if i > 0 { // A and AAAA records are sorted before the CNAME
 				p.verdict.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " +
-					strings.Join(targets, ", ") + " is not published")
+					strings.Join(targets, ", ") + " is not published; " + backend.InsteadOfCNAME)
 				return
 			}
 			targets = p.verdict.oneTarget(targets)
@@ -271,7 +272,8 @@ func (v *verdict) validAnswer(a *answer) *answer {
 	case len(a.host) == 0:
 		return a
 	case len(a.v4)+len(a.v6) > 0:
-		v.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") + " is not published")
+		v.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") +
+			" is not published; " + backend.InsteadOfCNAME)
 		a.host = nil
 	default:
 		a.host = v.oneTarget(a.host)

@@ -181,7 +181,7 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 
 func TestChecksAreValidated(t *testing.T) {
 	for want, target := range map[string]policy.Target{
-		"requires several static addresses of one family, because the last address of a name is never removed": {
+		"requires several static addresses of one family, or a place in first or all": {
 			Static: []string{"203.0.113.1", "2001:db8::1"}, Check: &policy.Check{TCP: 443},
 		},
 		"set either tcp or https, not both": {

@@ -66,7 +66,8 @@ func (hv *hostInView) noteDropBySetID(decided *verdict) {
 
 // detailOf returns the Detail for the host, or nil if there is nothing to add to its Decision.
 func (h *host) detailOf(decided *verdict) *Detail {
-	hasMessage := decided.reason != "" || decided.conflict != "" || decided.chosen != "" || decided.failing != "" || decided.note != ""
+	hasMessage := decided.reason != "" || decided.conflict != "" || decided.chosen != "" || decided.failing != "" || decided.note != "" ||
+		decided.members != ""
 	listsObjects := len(h.ignored) > 0 || len(h.refused) > 0 || len(decided.dropped) > 0
 	if !hasMessage && !listsObjects && h.inNoView == "" {
 		return nil
@@ -76,6 +77,7 @@ func (h *host) detailOf(decided *verdict) *Detail {
 		Conflict: decided.conflict,
 		Chosen:   decided.chosen,
 		Failing:  decided.failing,
+		Members:  decided.members,
 		Note:     decided.note,
 		Ignored:  h.ignored,
 		Refused:  h.refused,

@@ -79,6 +79,7 @@ type verdict struct {
 	conflict  string       // a message about claims that contradict each other
 	chosen    string       // a message that names the object of the preferred kind
 	failing   string       // a message about failed health checks, or objects without ready endpoints
+	members   string       // what the members of a combined target do
 	note      string       // any other message
 	needReady []claim.Ref  // the objects of which at least one must have ready endpoints
 	dropped   []claim.Ref  // the objects that the view drops, although it publishes the host for another one

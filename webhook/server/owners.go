@@ -12,9 +12,9 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/ownerstore"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/ownermap"
 )
 
@@ -23,11 +23,10 @@ import (
 func (s *Server) withOwnershipRecords(f *config.File, v config.View, b backend.Backend) (backend.Backend, error) {
 	registry := ownership.New(f.ExternalDNS)
 	service, isService := b.(ownerstore.Service)
-	settings, isChain := v.Backend.Settings.(*chain.Config)
-	if !isService || !isChain || !ownerstore.IsNeeded(b.Limits()) || !registry.UsesTXTRecords() {
+	if !isService || !ownerstore.IsNeeded(b.Limits()) || !registry.UsesTXTRecords() {
 		return b, nil
 	}
-	store, err := s.ownerStore(f, cmp.Or(settings.Provider, settings.URL))
+	store, err := s.ownerStore(f, cmp.Or(backendkind.ProviderOf(v.Backend.Settings), v.Backend.Place()))
 	if err != nil {
 		return nil, fmt.Errorf("the service stores no TXT records, so the ownership records need a ConfigMap: %w", err)
 	}

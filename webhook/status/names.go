@@ -79,6 +79,7 @@ type Name struct {
 	Since    time.Time        `json:"since,omitzero"`     // when the rules first made the Decision
 	Decision string           `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
 	Rule     int              `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
+	Members  string           `json:"members,omitempty"`  // what each member of its combined target does, and why
 	Doubts   []string         `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
 	InNoView string           `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
 	Denied   []view.Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
@@ -248,7 +249,7 @@ func (n *Name) setDecision(d view.Decision) {
 	if d.Rule >= 0 { // negative values stand for decisions that no rule has made
 		n.Rule = d.Rule + 1
 	}
-	n.Doubts = d.IgnoredSettings
+	n.Doubts, n.Members = d.IgnoredSettings, d.Members
 	n.InNoView, n.Conflict = d.InNoView, d.Conflict
 	n.Denied = d.Denied
 	n.Dropped = d.Dropped

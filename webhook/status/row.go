@@ -20,7 +20,7 @@ type Row struct {
 	State     State         `json:"state"`            // the most urgent state of the views, or Outside
 	IsProblem bool          `json:"problem"`          // somebody must act. If the object exists, it has a Warning
 	Reason    report.Reason `json:"reason,omitempty"` // that of the object's most important Event
-	Why       string        `json:"why,omitempty"`    // "" if the name is published, and nothing is doubtful
+	Why       string        `json:"why,omitempty"`    // of a published name, only what is doubtful, or the members of its target
 	// Since is when the name has got its state or, if it is published, its records. It is zero if that is unknown, as after a restart.
 	Since time.Time `json:"since,omitzero"`
 

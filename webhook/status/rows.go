@@ -123,13 +123,26 @@ func (m *rowMaker) rowOf(c *claim.Claim, host string, reports []report.Report) R
 	}
 	row.Why = m.whyOf(reports, len(names))
 	switch {
-	case row.Why != "" || row.State == Published:
+	case row.Why != "":
+	case row.State == Published:
+		row.Why = membersIn(names)
 	case row.State == Outside:
 		row.Why = m.spelling.whyOutside(host)
 	default:
 		row.Why = whyIn(row.State, names)
 	}
 	return row
+}
+
+// membersIn returns what the members of the names' combined targets do.
+func membersIn(names []Name) string {
+	var texts []string
+	for i := range names {
+		if text := names[i].Members; text != "" && !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
+	}
+	return strings.Join(texts, "; ")
 }
 
 // whyOf joins the reasons of the most important reports, which come first. It names their views, unless all views have the same reason.

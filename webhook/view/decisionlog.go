@@ -114,6 +114,7 @@ type Ruling struct {
 	IgnoredSettings []string    // warnings about ignored settings of the objects
 	InNoView        string      // policy.Detail.InNoView
 	Conflict        string      // policy.Detail.Conflict
+	Members         string      // policy.Detail.Members
 	Denied          []Denial    // the objects that are not allowed to use the name
 	Dropped         []claim.Ref // the objects that a rule excludes
 	Defended        []Defense   // the objects that own the name, if others are denied
@@ -165,7 +166,8 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 	maphash.WriteComparable(&h.Hash, d.Rule)
 	if d.Detail != nil {
 		maphash.WriteComparable(&h.Hash, d.Detail.IsLagging)
-		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note, d.Detail.InNoView).add(d.Detail.Ignored...)
+		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note, d.Detail.InNoView, d.Detail.Members)
+		h.add(d.Detail.Ignored...)
 		for _, r := range d.Detail.Refused {
 			h.add(r.Claim.Ref.String(), r.String())
 		}
@@ -229,7 +231,7 @@ func newRuling(d *policy.Decision) *Ruling {
 	}
 	r.Detail = d.Detail.String()
 	r.IgnoredSettings = d.Detail.Ignored
-	r.InNoView = d.Detail.InNoView
+	r.InNoView, r.Members = d.Detail.InNoView, d.Detail.Members
 	r.Conflict, r.IsFailing = d.Detail.Conflict, d.Detail.Failing != ""
 	r.Dropped = slices.Clone(d.Detail.Dropped)
 	r.IsSuspicious, r.IsLagging = d.Detail.Suspicious, d.Detail.IsLagging

@@ -63,7 +63,7 @@ func (f *fitter) combine(eps []*endpoint.Endpoint) ([]*endpoint.Endpoint, []refu
 
 // errBesideAddresses is returned for a CNAME at a name with addresses. The rules allow both if their set identifiers differ, but the view
 // may not store these.
-var errBesideAddresses = errors.New("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2)")
+var errBesideAddresses = errors.New("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2); " + backend.InsteadOfCNAME)
 
 // withoutDisplacedCNAMEs refuses the CNAMEs that external-dns would discard for the addresses beside them. eps must be sorted by key.
 func (f *fitter) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*endpoint.Endpoint, refused []refusal) {

@@ -52,7 +52,8 @@ var errReserved = errors.New("names that begin with _shared., _shared-any. or _c
 
 // errBesideAlias is returned for a record at a name with a requested CNAME. To create the record, external-dns would delete the CNAME,
 // which may belong to another object.
-var errBesideAlias = errors.New("the existing record is an alias, which cannot have other records at its name")
+var errBesideAlias = errors.New("the existing record is an alias, which cannot have other records at its name; " +
+	"instead of a CNAME, " + backend.InsteadOfCNAME)
 
 // nameChecker finds the conflicts of a requested record with the other records of its view.
 type nameChecker struct {
@@ -170,7 +171,8 @@ func (c *nameChecker) checkTypeChange(v *zones.View, r *backend.RRset) error {
 		if foreign.Type == r.Type {
 			return errors.New("the name has a record of this type that external-dns does not own, so it cannot create this one")
 		}
-		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
+		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it%s",
+			foreign.Type, adviceBeside(foreign.Type, r.Type))
 	}
 	if r.Type == endpoint.RecordTypeCNAME && !v.Local { // see isNewBesideCNAME
 		return checkCNAMEIsAlone(v, r.Name, c.requested)
@@ -178,11 +180,20 @@ func (c *nameChecker) checkTypeChange(v *zones.View, r *backend.RRset) error {
 	return nil
 }
 
+// adviceBeside returns the end of a message about a requested record that cannot be created beside an existing one.
+func adviceBeside(existing, requested string) string {
+	if requested == endpoint.RecordTypeCNAME && !zones.IsAddressOrCNAME(existing) {
+		return "; instead of a CNAME, " + backend.InsteadOfCNAME
+	}
+	return ""
+}
+
 // checkCNAMEIsAlone returns an error if an object requests a record such as MX or TXT at the name of a CNAME.
 func checkCNAMEIsAlone(v *zones.View, name string, requested requestedRecords) error {
 	for _, typ := range v.Backend.Limits().Types {
 		if !zones.IsAddressOrCNAME(typ) && requested.has(v, name, typ) {
-			return fmt.Errorf("a CNAME cannot have other records at its name (RFC 1034 §3.6.2), and an object requests one of type %s", typ)
+			return fmt.Errorf("a CNAME cannot have other records at its name (RFC 1034 §3.6.2), and an object requests one of type %s; %s",
+				typ, backend.InsteadOfCNAME)
 		}
 	}
 	return nil

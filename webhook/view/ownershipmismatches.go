@@ -285,7 +285,7 @@ func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why s
 	txt := snapshot.OwnerOfEndpoint(d.existing).Record
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
 		"If %[1]s is in its --managed-record-types, choose another name, or delete the %[2]s record if nobody needs it",
-		d.requestedType, d.existing.RecordType)
+		d.requestedType, d.existing.RecordType) + adviceBeside(d.existing.RecordType, d.requestedType)
 	if txt == nil {
 		return mismatchWithoutOwner, why
 	}

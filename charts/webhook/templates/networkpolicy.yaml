@@ -51,7 +51,9 @@ spec:
     - ports:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
-    {{- range .coreDNS.forward }}
+    {{- $servers := .coreDNS.forward | default list }}
+    {{- range (.Values.config).targets }}{{ $servers = concat $servers (((.).resolve).nameServers | default list) }}{{ end }}
+    {{- range $servers }}
     {{- with regexFind "(^[^:]*|\\]):[0-9]+$" . | regexFind "[0-9]+$" }}
         - {port: {{ . }}, protocol: UDP}
         - {port: {{ . }}, protocol: TCP}

@@ -128,7 +128,7 @@ func (c *Caller) check(ctx context.Context) (findings, error) {
 	}
 	t, err := newTemplate(secret, c.target)
 	if err != nil {
-		return only(Status{Invalid, err.Error()}), nil //nolint:nilerr // the check has worked, and this is its result
+		return only(Status{Invalid, err.Error()}), nil // the check has worked, and this is its result
 	}
 
 	// The addresses are read after the records, and not from a cache. So they are never older than those of another replica's call.

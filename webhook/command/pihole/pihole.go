@@ -13,7 +13,7 @@ import (
 	"net/netip"
 	"net/url"
 
-	"github.com/sirupsen/logrus"
+	"github.com/sirupsen/logrus" //nolint:depguard // the log of external-dns
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"

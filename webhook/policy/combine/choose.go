@@ -103,3 +103,16 @@ func (n *Node) mayHave(family int) bool {
 	}
 	return slices.ContainsFunc(n.chosen, func(m *Node) bool { return m.mayHave(family) })
 }
+
+// releaseUnknown makes the members of a target that is down forget their own choice, if that keeps them from using a member that works. It
+// reports whether there was such a choice.
+func (n *Node) releaseUnknown(memory Memory) (hasReleased bool) {
+	for _, m := range n.members {
+		if remembered := memory[m.name]; !m.works() && len(remembered.Chosen) > 0 && slices.ContainsFunc(m.members, (*Node).works) {
+			remembered.Chosen = nil
+			memory[m.name], hasReleased = remembered, true
+		}
+		hasReleased = m.releaseUnknown(memory) || hasReleased
+	}
+	return hasReleased
+}

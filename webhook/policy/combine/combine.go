@@ -110,12 +110,24 @@ type Node struct {
 
 // Decide returns the state of all targets, and the memory for the next call.
 func (t Targets) Decide(in Input, before Memory) (map[string]*Node, Memory) {
+	nodes, next, isStuck := t.decide(in, before)
+	if isStuck {
+		nodes, next, _ = t.decide(in, next)
+	}
+	return nodes, next
+}
+
+// decide is one attempt of Decide. isStuck means that another one, with the returned memory, can replace a dead address.
+func (t Targets) decide(in Input, before Memory) (_ map[string]*Node, next Memory, isStuck bool) {
 	d := decision{targets: t, in: in, before: before, nodes: map[string]*Node{}}
-	next := Memory{}
+	next = Memory{}
 	for name := range t {
 		next[name] = d.node(name).memory
 	}
-	return d.nodes, next
+	for _, n := range d.nodes {
+		isStuck = n.IsDown() && n.releaseUnknown(next) || isStuck
+	}
+	return d.nodes, next, isStuck
 }
 
 type decision struct {

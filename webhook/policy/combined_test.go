@@ -1,0 +1,115 @@
+package policy_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/combine"
+)
+
+type targets = map[string]policy.Target
+
+// withCombined returns a view that rewrites all names to the target t.
+func withCombined(view string, all targets) policy.Config {
+	c := withNAT(policy.Rule{Action: policy.Rewrite, Target: "t"})
+	c.Views[0].Name, c.Views[0].Addresses = view, nil
+	c.Targets["site"] = policy.Target{Static: []string{"203.0.113.9", "2001:db8:9::1"}}
+	c.Targets["line"] = policy.Target{WANIP: &policy.WANIP{}}
+	maps.Copy(c.Targets, all)
+	return c
+}
+
+// combinedFacts returns Facts.Addresses for the first decision about the targets. A site's address is unknown.
+func combinedFacts(c policy.Config) func(string) policy.ObjectAddresses {
+	lookups := map[string]combine.Lookup{
+		"lb.example.net":      {Addresses: []string{"2001:db8::7", "203.0.113.7"}},
+		"private.example.net": {Addresses: []string{"10.0.0.7"}},
+		"mixed.example.net":   {Addresses: []string{"10.0.0.7", "203.0.113.7"}},
+		"loop.example.net":    {Addresses: []string{"203.0.113.7"}, Aliases: []string{wwwHost}},
+		"broken.example.net":  {Problem: "SERVFAIL"},
+	}
+	read := func(name string) combine.Reading {
+		if c.Targets[name].WANIP != nil {
+			return combine.Reading{Value: combine.Unknown("stale")}
+		}
+		return combine.Reading{Value: combine.ValueOf(c.Targets[name].Values())}
+	}
+	in := combine.Input{Read: read, LookUp: func(h combine.Host) combine.Lookup { return lookups[h.Name] }, Now: time.Now()}
+	nodes, _ := policy.Combined(c.Targets).Decide(in, nil)
+	return func(target string) policy.ObjectAddresses { return policy.ObjectAddresses{Combined: nodes[target]} }
+}
+
+func TestCombinedTargets(t *testing.T) {
+	const existing = "198.51.100.1"
+	resolve, hostPart := policy.Target{Resolve: &policy.Resolve{}}, policy.Target{HostPart: &policy.HostPart{Prefix: "site"}}
+	for name, c := range map[string]struct {
+		target              policy.Target
+		view, own           string
+		want, wantInMessage string
+	}{
+		"a host name":              {resolve, "public", "lb.example.net", "203.0.113.7 2001:db8::7", "those of lb.example.net"},
+		"an address":               {resolve, "public", "10.0.0.1", "10.0.0.1", "rewrite to t"},
+		"a failed lookup":          {resolve, "public", "broken.example.net", existing, "is unknown: SERVFAIL"},
+		"a private answer":         {resolve, "outside", "private.example.net", existing, "DNS answers with 10.0.0.7"},
+		"a partly private answer":  {resolve, "outside", "mixed.example.net", "203.0.113.7", "DNS answers with 10.0.0.7"},
+		"a private answer, inside": {resolve, "internal", "private.example.net", "10.0.0.7", "rewrite to t"},
+		"an alias of itself":       {resolve, "public", "loop.example.net", existing, "resolves the name to itself"},
+		"a host part":              {hostPart, "public", "10.0.0.1 fd00::80", "203.0.113.9 2001:db8:9::80", "the /64 of site"},
+		"no IPv6 address":          {hostPart, "public", "10.0.0.1", "203.0.113.9", "rewrite to t"},
+		"nat beside another": {
+			policy.Target{All: []string{"nat", "site"}}, "public", "10.20.0.1", "203.0.113.1 203.0.113.9 2001:db8:9::1", "nat is used (203.0.113.1)",
+		},
+		"no mapping":        {policy.Target{First: []string{"nat"}}, "public", "10.9.0.1", "", "has no mapping for 10.9.0.1"},
+		"an unknown member": {policy.Target{First: []string{"line", "site"}}, "public", "10.0.0.1", existing, "nothing is known yet"},
+	} {
+		config := withCombined(c.view, targets{"t": c.target})
+		var in []*endpoint.Endpoint
+		for own := range strings.FieldsSeq(c.own) {
+			in = append(in, ep(wwwHost+" "+endpoint.SuitableType(own)+" "+own))
+		}
+		r := adjust(t, config, policy.Facts{Addresses: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing))}, in...)
+		if got := fmt.Sprint(r.Decisions); valuesIn(r) != c.want || !strings.Contains(got, c.wantInMessage) {
+			t.Errorf("%s: got %q by %s, want %q and %q", name, valuesIn(r), got, c.want, c.wantInMessage)
+		}
+	}
+}
+
+func TestInvalidCombinedTargets(t *testing.T) {
+	check := &policy.Check{TCP: 443, Every: time.Second, Failures: 1}
+	hostPart := func(address string, length int) targets {
+		return targets{"t": {HostPart: &policy.HostPart{Prefix: "site", Address: address, Length: length}}}
+	}
+	for want, all := range map[string]targets{
+		`targets.t.first[1]: "lte": is no other target; must be one of`:    {"t": {First: []string{"site", "lte"}}},
+		`targets.t.all[0]: "u": must not lead back to target t`:            {"t": {All: []string{"u"}}, "u": {First: []string{"t"}}},
+		`targets.t.first[0]: "t": must not lead back to target t`:          {"t": {First: []string{"t"}, Check: check}},
+		`targets.t.first[1]: "site": must be listed only once`:             {"t": {First: []string{"site", "site"}}},
+		`targets.t.first: "[]": must have the names of other targets`:      {"t": {First: []string{}}},
+		`targets.t.first: set only one of all and first`:                   {"t": {First: []string{"site"}, All: []string{"site"}}},
+		`targets.t.all[0]: "cdn": must have addresses`:                     {"t": {All: []string{"cdn"}}, "cdn": {Static: []string{"a.test"}}},
+		`targets.t.resolve.nameServers[0]: "dns.test": must be an address`: {"t": {Resolve: &policy.Resolve{NameServers: []string{"dns.test"}}}},
+		`targets.t.check: has no effect`:                                   {"t": {Resolve: &policy.Resolve{}, Check: check}},
+		`targets.t.hostPart.prefix: is no other target`:                    {"t": {HostPart: &policy.HostPart{}}},
+		`targets.t.hostPart.length: "32": must be from 48 to 64`:           hostPart("", 32),
+		`targets.t.hostPart.address: "0.0.0.80": must be the host part`:    hostPart("0.0.0.80", 0),
+		`"::1:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::1:0:0:0:80", 64),
+		"<nil>": {"t": {First: []string{"one", "line"}}, "one": {Static: []string{"203.0.113.1"}, Check: check}},
+	} {
+		if got := fmt.Sprint(withCombined("public", all).Validate()); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAMemberIsAUsedTarget(t *testing.T) {
+	got := fmt.Sprint(withCombined("public", targets{"t": {First: []string{"site"}}}).UnusedTargets(nil))
+	if strings.Contains(got, "targets.site") || !strings.Contains(got, "targets.line") {
+		t.Errorf("got %s", got)
+	}
+}
