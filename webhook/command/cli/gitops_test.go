@@ -561,6 +561,20 @@ func TestPlanLikeARelease(t *testing.T) {
 	wantPlan(t, noStdin, []string{"-f", manifests, "--config=" + old}, exitError, "--like="+old)
 }
 
+func TestPlanOfCombinedTargetsNeedsNoNetwork(t *testing.T) {
+	config := tempFile(t, "views.yaml", `
+views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{action: rewrite, target: both}]}]
+targets:
+  site: {wanIP: {}, check: {tcp: 443}}
+  mail: {hostPart: {prefix: site, address: "::25"}}
+  cdn: {static: [edge.example.net]}
+  edge: {resolve: {target: cdn, nameServers: ["127.0.0.1:1"]}}
+  both: {all: [mail, edge]}`)
+	wantPlan(t, noStdin, []string{"-f", tempFile(t, "shop.yaml", shop), "--config=" + config}, exitChanges,
+		"mail is used (WAN address, 2001:db8::25); edge is used (address of edge.example.net)",
+		"host names are not looked up", "no health checks are run", "with the IPv6 prefix of 2001:db8::1")
+}
+
 func TestDemoAssumesTheAddressOfASite(t *testing.T) {
 	config := tempFile(t, "views.yaml", strings.Replace(hubConfig, "static: [203.0.113.10]", "wanIP: {}", 1))
 	d := startDemo(t, "--file=-", "--config="+config)
