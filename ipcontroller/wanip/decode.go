@@ -104,9 +104,11 @@ func decodeFinding(data map[string]string, family Family) (f Finding, err error)
 			return f, err
 		}
 	}
-	if err := parseJSON(data, name+suffixSources, &f.Votes); err != nil {
+	var last round
+	if err := parseJSON(data, name+suffixSources, &last); err != nil {
 		return f, err
 	}
+	f.Votes, f.Down = last.Votes, last.Down
 
 	if family == IPv6 {
 		f.Mode = Mode(data[keyMode])

@@ -100,10 +100,10 @@ func encodeInto(cm *corev1.ConfigMap, s State) error {
 		for suffix, at := range found.times() {
 			data[name+suffix] = formatTime(*at)
 		}
-		if found.Votes.empty() {
+		if found.Votes.empty() && found.Down == "" {
 			continue
 		}
-		if data[name+suffixSources], err = encodeJSON(found.Votes); err != nil {
+		if data[name+suffixSources], err = encodeJSON(round{Down: found.Down, Votes: found.Votes}); err != nil {
 			return err
 		}
 	}
@@ -185,7 +185,7 @@ func (f Finding) validate(family Family) error {
 	switch f.Status {
 	case Verified, Static, Holding, Ambiguous: // valid
 	case "":
-		hasContent := f.Addr.IsValid() || f.hasTimes() || !f.Votes.empty() || f.Prefix.IsValid() || f.Mode != ""
+		hasContent := f.Addr.IsValid() || f.hasTimes() || !f.Votes.empty() || f.Prefix.IsValid() || f.Mode != "" || f.Down != ""
 		if hasContent {
 			return fmt.Errorf("%s_status is missing", family)
 		}

@@ -41,6 +41,13 @@ func (s *Source) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// round is the JSON form of a family's votes, and of what follows from them. Down has no key of its own in the ConfigMap: here, the
+// checksum covers it, while readers that do not know it ignore it, and writers that do not know it remove it.
+type round struct {
+	Down string `json:"down,omitempty"`
+	Votes
+}
+
 // MarshalText writes "ipv4" or "ipv6".
 func (f Family) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 

@@ -36,8 +36,8 @@ type ReaderConfig struct {
 	Name      string // name of the ConfigMap; the default is DefaultName
 	Plain     bool   // also accept a ConfigMap of another program, see DecodePlain
 	Logger    *slog.Logger
-	// Changed, if set, is called after the valid address of a family has changed, or has become stale. Calls never overlap. It must not
-	// block.
+	// Changed, if set, is called after the valid address of a family has changed, or has become stale, and after a change of
+	// Finding.Down, Finding.Prefix or State.BehindCGNAT. Calls never overlap. It must not block.
 	Changed func()
 	// Fallback, if set, is called while an address is stale or missing: one call at a time, and at most one for each family in five
 	// minutes. Its result is valid for StaleAfter, like an address in the ConfigMap.
@@ -61,7 +61,16 @@ type Reader struct {
 	wasRead chan struct{} // closed when memory.read becomes true
 
 	notifyMu sync.Mutex
-	notified [2]Reading // the IPv4 and IPv6 readings at the last call of ReaderConfig.Changed
+	notified essentials // at the last call of ReaderConfig.Changed
+}
+
+// essentials are the parts of a Snapshot that can affect records. The arrays have one element for each address family.
+type essentials struct {
+	kind   [2]Kind
+	addr   [2]netip.Addr
+	down   [2]string
+	prefix netip.Prefix
+	cgnat  bool
 }
 
 // Snapshot is what a Reader knows at a given time.
@@ -247,18 +256,26 @@ func (r *Reader) updateMemory(change func(*memory, time.Time)) {
 	r.notify()
 }
 
-// notify logs the addresses and calls ReaderConfig.Changed, if an address has changed since the last time.
+// notify logs the addresses and calls ReaderConfig.Changed, if the essentials have changed since the last time.
 func (r *Reader) notify() {
 	r.notifyMu.Lock()
 	defer r.notifyMu.Unlock()
 	s := r.Snapshot(time.Now())
-	readings := []Reading{s.IPv4, s.IPv6}
-	sameAddress := func(a, b Reading) bool { return a.Kind == b.Kind && a.Addr == b.Addr }
-	if slices.EqualFunc(r.notified[:], readings, sameAddress) {
+	latest := essentials{
+		kind: [2]Kind{s.IPv4.Kind, s.IPv6.Kind}, addr: [2]netip.Addr{s.IPv4.Addr, s.IPv6.Addr},
+		down: [2]string{s.State.IPv4.Down, s.State.IPv6.Down}, prefix: s.State.IPv6.Prefix, cgnat: s.State.BehindCGNAT,
+	}
+	if latest == r.notified {
 		return
 	}
-	r.notified = [2]Reading(readings)
-	r.config.Logger.Info("the WAN address", "ipv4", s.IPv4.String(), "ipv6", s.IPv6.String())
+	r.notified = latest
+	attributes := []any{"ipv4", s.IPv4.String(), "ipv6", s.IPv6.String(), "configmap", r.fullName}
+	for _, f := range Families() {
+		if why := s.State.Of(f).Down; why != "" {
+			attributes = append(attributes, f.String()+"_down", why)
+		}
+	}
+	r.config.Logger.Info("the WAN address", attributes...)
 	if r.config.Changed != nil {
 		r.config.Changed()
 	}

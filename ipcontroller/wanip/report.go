@@ -21,6 +21,7 @@ type Report struct {
 	Votes  Votes        // if zero, the votes of the last round are kept
 	Prefix netip.Prefix // only for IPv6; if zero, the previous prefix is kept while the address is the same
 	Mode   Mode         // only for IPv6; if empty, the previous mode is kept
+	Down   string       // why the line does not carry the family; empty if it works, or if that is unknown
 }
 
 // maxError is the maximum length of a source's error in the ConfigMap, in bytes.
@@ -31,6 +32,7 @@ const maxError = 200
 func (f Finding) After(r Report) (Finding, error) {
 	f.Status = r.Status
 	f.Problem = ""
+	f.Down = sanitize(r.Down)
 	if r.Family == IPv6 && r.Mode != "" {
 		f.Mode = r.Mode
 	}
@@ -86,10 +88,12 @@ func sanitizeVotes(v Votes) Votes {
 		s := &v.Sources[i]
 		s.Name = strings.ToValidUTF8(s.Name, "?")
 		s.Operator = strings.ToValidUTF8(s.Operator, "?")
-		s.Error = strings.ToValidUTF8(s.Error[:min(len(s.Error), maxError)], "?")
+		s.Error = sanitize(s.Error)
 	}
 	return v
 }
+
+func sanitize(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxError)], "?") }
 
 // Next returns the State that a leader writes after base. found contains the Findings of all managed families. If a Finding has no address,
 // the address in base is kept. Address changes are added to the history.
@@ -109,7 +113,7 @@ func Next(base State, found map[Family]Finding, cgnat bool, by Leader, now time.
 		}
 		stored := base.Of(f)
 		if !finding.Addr.IsValid() && stored.Addr.IsValid() {
-			stored.Status = finding.Status // only the status changes
+			stored.Status, stored.Down = finding.Status, finding.Down
 			next.set(f, stored)
 			continue
 		}
@@ -151,6 +155,8 @@ func Due(stored, next State) string {
 			return "address"
 		case old.Status != latest.Status:
 			return "status"
+		case old.Down != latest.Down:
+			return "down"
 		case old.Prefix != latest.Prefix, old.Mode != latest.Mode:
 			return "mode"
 		case age >= Heartbeat, age < -Skew: // age is negative if the previous writer's clock was ahead
