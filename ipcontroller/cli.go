@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 
@@ -59,6 +60,19 @@ func parse(args []string, stdout, stderr io.Writer) (*commandLine, error) {
 		return nil, err
 	}
 	return c, c.complete()
+}
+
+// subject returns what has the detected addresses, for messages.
+func (c *commandLine) subject() string {
+	if c.Detect.Line == "" {
+		return "the site"
+	}
+	return "line " + c.Detect.Line
+}
+
+// outage describes that the line does not carry a family.
+func (c *commandLine) outage(family detect.Family, why string) string {
+	return fmt.Sprintf("%s is down for %s: %s", c.subject(), family, why)
 }
 
 // complete sets the namespace and the identity if they are not configured, and validates the other settings.

@@ -90,11 +90,24 @@ func (e *events) addressChanged(c wanip.Change, state wanip.State) {
 	if e == nil {
 		return
 	}
-	note := fmt.Sprintf("the site's %s address is %s", c.Family, c.Addr)
+	note := fmt.Sprintf("%s's %s address is %s", e.settings.subject(), c.Family, c.Addr)
 	if former := state.Former(c.Family); len(former) > 0 {
 		note += fmt.Sprintf(", it was %s", former[0])
 	}
 	e.emit(corev1.EventTypeNormal, "WANIPChanged", fmt.Sprint(c.Sequence), note)
+}
+
+// lineChanged creates an Event after the ConfigMap has begun or stopped to say that the line is down.
+func (e *events) lineChanged(family wanip.Family, down string, sequence int64) {
+	if e == nil {
+		return
+	}
+	subject := fmt.Sprint(family, sequence)
+	if down == "" {
+		e.emit(corev1.EventTypeNormal, "LineUp", subject, fmt.Sprintf("%s has %s again", e.settings.subject(), family))
+		return
+	}
+	e.emit(corev1.EventTypeWarning, "LineDown", subject, e.settings.outage(family, down))
 }
 
 // url creates an Event about the update URL in a Secret. It forgets that Secret's other Events, so that the newest one is the state.

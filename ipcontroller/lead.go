@@ -61,7 +61,8 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 	// Nodes can have different uplinks, so changing an address that another leader or node has detected takes one more round.
 	inherited := previous.Holder != self.Holder || previous.Node != self.Node
 	for _, d := range p.detectors {
-		start := detect.Start{Addr: previous.Of(d.Family()).Addr, Inherited: inherited}
+		last := previous.Of(d.Family())
+		start := detect.Start{Addr: last.Addr, Inherited: inherited, Down: last.Down, BehindCGNAT: previous.BehindCGNAT}
 		all.Go(func() { d.Run(ctx, start, handle) })
 	}
 	return p.write(ctx, writer, reports)
@@ -133,8 +134,14 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 // writeOnce makes one attempt to write the ConfigMap, and records the result in metrics and Events.
 func (p *controller) writeOnce(ctx context.Context, writer *wanip.Writer, reports []wanip.Report) error {
 	writer.SetWarnings(p.warnings(writer.State())...)
+	before := writer.State()
 	changes, err := writer.Write(ctx, reports...)
 	p.metrics.wrote(err)
+	for _, family := range wanip.Families() {
+		if was, is := before.Of(family), writer.State().Of(family); is.Managed() && (was.Down == "") != (is.Down == "") {
+			p.events.lineChanged(family, is.Down, writer.State().Sequence)
+		}
+	}
 	for _, c := range changes {
 		p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
 		p.events.addressChanged(c, writer.State())

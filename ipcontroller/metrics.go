@@ -149,6 +149,8 @@ func collectAddress(gauge gaugeFunc, snapshot wanip.Snapshot, family wanip.Famil
 	isKnown := reading.Kind == wanip.Known
 	gauge(boolValue(isKnown), "spokedns_wan_ip_known",
 		"1 while the address may be published; a family with mode off is not included.", []string{"family"}, family.String())
+	gauge(boolValue(snapshot.State.Of(family).Down != ""), "spokedns_wan_ip_line_down",
+		"1 while the Internet connection does not carry the family.", []string{"family"}, family.String())
 	if isKnown {
 		gauge(1, "spokedns_wan_ip_info", "The address.", []string{"family", "address"}, family.String(), reading.Addr.String())
 		gauge(float64(reading.At.Unix()), "spokedns_wan_ip_confirmed_timestamp_seconds",

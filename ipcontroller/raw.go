@@ -30,6 +30,7 @@ type rawFamily struct {
 	Age     *float64   `json:"age_seconds"`
 	At      *time.Time `json:"confirmed_at"`
 	Problem string     `json:"problem,omitempty"`
+	Down    string     `json:"down,omitempty"` // why the line does not carry the family
 }
 
 // rawRecords contains the answers of DNS for the names that should have the site's addresses.
@@ -82,6 +83,7 @@ func (p *controller) raw(w http.ResponseWriter, _ *http.Request) {
 func rawOf(s wanip.Snapshot, family wanip.Family, now time.Time) rawFamily {
 	reading := s.Of(family)
 	out := rawFamily{Usable: reading.Kind == wanip.Known, Status: string(s.State.Of(family).Status), Problem: reading.Why}
+	out.Down = s.State.Of(family).Down
 	if out.Usable {
 		out.IP = new(reading.Addr.String())
 		out.At = new(reading.At.UTC())

@@ -73,7 +73,7 @@ func (p *controller) urlChecked(secret string, previous, current updateurl.Statu
 // warnings returns what the readers of the ConfigMap tell their users, who may see neither the metrics nor the Events of ipcontroller.
 func (p *controller) warnings(last wanip.State) (lines []string) {
 	if last.BehindCGNAT {
-		lines = append(lines, "the site is behind carrier-grade NAT, so clients on the Internet cannot reach its IPv4 address")
+		lines = append(lines, p.settings.subject()+" is behind carrier-grade NAT, so clients on the Internet cannot reach its IPv4 address")
 	}
 	for _, c := range p.callers {
 		if s := c.Status(); s.State.IsFailure() {

@@ -30,9 +30,12 @@ func (p *controller) view(now time.Time) page.View {
 	if v.Leading {
 		v.Notes = p.history.notes()
 	} else if s.State.BehindCGNAT {
-		v.Notes = []string{"The router's address is not the one the Internet sees: the site is behind another NAT."}
+		v.Notes = []string{"The router's address is not the one the Internet sees: " + p.settings.subject() + " is behind another NAT."}
 	}
 	for _, family := range wanip.Families() {
+		if why := s.State.Of(family).Down; why != "" {
+			v.Notes = append(v.Notes, p.settings.outage(family, why))
+		}
 		isDetectedHere := v.Leading && p.detects(family)
 		if s.State.Of(family).Managed() || s.Of(family).Kind == wanip.Known || isDetectedHere {
 			v.Families = append(v.Families, p.family(family, s, now))

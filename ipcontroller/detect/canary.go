@@ -9,6 +9,7 @@ import (
 const (
 	nextCanaryIn = time.Second // delay after an unanswered canary, which is a query of a single source to check the address
 	maxMissed    = 5           // consecutive unanswered canaries, after which a round queries all sources
+	maxSilent    = 2           // the same if the last one got no response at all, because the line may be down
 	maxFailures  = 3           // consecutive failed lookups, after which a source is not used as a canary until it answers in a round
 )
 
@@ -45,7 +46,7 @@ func (s *source) paused(now time.Time) bool {
 func (w *watch) sendCanary(ctx context.Context) {
 	now := time.Now()
 	verified := w.published.Status == Verified
-	if verified && w.routerConfirms(now) {
+	if verified && !w.plan.Probe && w.routerConfirms(now) {
 		w.confirm(w.routerAnswer)
 		return
 	}
@@ -91,7 +92,11 @@ func (w *watch) handleCanaryAddress(a Answer) {
 // handleMissedCanary schedules another canary soon after one has failed. After too many failures, it starts a round instead.
 func (w *watch) handleMissedCanary(a Answer) {
 	w.missed++
-	if w.missed >= min(maxMissed, len(w.sources)) {
+	limit := maxMissed
+	if KindOf(a.Err) == NoAnswer {
+		limit = maxSilent
+	}
+	if w.missed >= min(limit, len(w.sources)) {
 		w.missed = 0
 		w.roundNow()
 		return
@@ -106,7 +111,7 @@ func (w *watch) confirm(a Answer) {
 	w.nextCanary = w.nextCanaryTime(now)
 	w.report(Report{
 		Decision: w.published, Family: w.plan.Family, At: now, Answers: []Answer{a}, Findings: w.findings,
-		Previous: w.state.Current, plan: w.plan,
+		Previous: w.state.Current, Down: w.outage.Reason, plan: w.plan,
 	})
 }
 

@@ -36,7 +36,7 @@ func newClient(trust Trust, family Family) *http.Client {
 		Transport: &http.Transport{
 			Proxy: nil,
 			DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-				return dialer().DialContext(ctx, network("tcp", family), address)
+				return dial(ctx, "tcp", family, address)
 			},
 			TLSClientConfig:        tlsConfig(trust, ""),
 			DisableKeepAlives:      true,

@@ -21,6 +21,7 @@ type Config struct {
 	PerOperator int           `yaml:"perOperator" name:"per-operator" help:"Maximum queries per provider and hour." default:"28"`
 	Router      string        `yaml:"router"      name:"router"       help:"The site's router, which is queried for its IPv4 address: natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900." placeholder:"URL"`
 	RouterEvery time.Duration `yaml:"routerEvery" name:"router-every" help:"Interval between queries to the router." default:"1s"`
+	Line        string        `yaml:"line"        name:"line"         help:"Name of the Internet connection, if the site has several. Providers are then queried even while the router confirms the address." placeholder:"NAME"`
 	CAFile      string        `yaml:"caFile"      name:"ca-file"      help:"Certificate authorities to trust instead of the system's, in PEM." placeholder:"FILE"`
 }
 
@@ -28,11 +29,12 @@ type Config struct {
 type FamilyConfig struct {
 	Mode       string   `yaml:"mode"       name:"mode"        help:"How the address is detected: echo (external providers), service (status of a Service), node (ExternalIP of the nodes), interface, prefix (IPv6: prefix and hostID), static, or off. Default: echo for IPv4, off for IPv6." placeholder:"MODE"`
 	Sources    []string `yaml:"sources"    name:"sources"     help:"Providers to query in modes echo and prefix, as PROVIDER[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify." placeholder:"SOURCE"`
+	Bind       string   `yaml:"bind"       name:"bind"        help:"Network interface or source address of the queries to providers, which selects one of several Internet connections." placeholder:"NAME|ADDRESS"`
 	Address    string   `yaml:"address"    name:"address"     help:"The address, in mode static." placeholder:"ADDRESS"`
 	Service    string   `yaml:"service"    name:"service"     help:"The Service, in mode service." placeholder:"NAMESPACE/NAME"`
 	Interface  string   `yaml:"interface"  name:"interface"   help:"The network interface, in mode interface. In mode prefix, it replaces the providers as the source of the prefix." placeholder:"NAME"`
 	Within     string   `yaml:"within"     name:"within"      help:"Use only interface addresses within this prefix." placeholder:"PREFIX"`
-	PrefixBits int      `yaml:"prefixBits" name:"prefix-bits" help:"Length of the prefix, in mode prefix. Default: 64." placeholder:"BITS"`
+	PrefixBits int      `yaml:"prefixBits" name:"prefix-bits" help:"Length of the site's IPv6 prefix, in any mode. Default: 64." placeholder:"BITS"`
 	HostID     string   `yaml:"hostID"     name:"host-id"     help:"Host part of the address in mode prefix, such as ::53." placeholder:"ADDRESS"`
 }
 

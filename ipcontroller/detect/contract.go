@@ -12,7 +12,7 @@ import (
 
 // WAN converts the report for wanip.Writer. The result contains the address only if it is confirmed, and votes only after a round.
 func (r Report) WAN() wanip.Report {
-	out := wanip.Report{Family: r.Family, At: r.At, Status: r.Status, Mode: r.plan.Mode}
+	out := wanip.Report{Family: r.Family, At: r.At, Status: r.Status, Mode: r.plan.Mode, Down: r.Down}
 	if r.Status == Verified || r.Status == Fixed {
 		out.Addr = r.Addr
 		out.Quorum = r.Round // a round queries all sources; otherwise, a single source has confirmed the address

@@ -3,6 +3,7 @@ package detect
 import (
 	"context"
 	"errors"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -17,6 +18,7 @@ type Detector struct {
 	observe func(Family, Answer)
 	sources []*source
 	router  *source // nil if there is none
+	line    *line
 }
 
 // source is a Source with its latest results.
@@ -32,7 +34,7 @@ type source struct {
 
 // New returns a Detector. It calls observe, if that is not nil, after every lookup, from several goroutines.
 func New(p Plan, observe func(Family, Answer)) *Detector {
-	d := &Detector{plan: p.withDefaults(), observe: observe}
+	d := &Detector{plan: p.withDefaults(), observe: observe, line: &line{Binding: p.Binding, lookUp: net.DefaultResolver.LookupNetIP}}
 	for _, s := range p.Sources {
 		d.sources = append(d.sources, &source{Source: s})
 	}
@@ -56,6 +58,7 @@ type Report struct {
 	Previous netip.Addr // the address before; invalid if it was unknown
 	Answers  []Answer   // the answers of the round, or the answer of the single source
 	Findings []Finding  // properties of the Internet connection, such as carrier-grade NAT, as of the last round
+	Down     string     // why the line is down; empty if it works, or if that is unknown
 
 	plan Plan
 }
@@ -101,6 +104,9 @@ func (d *Detector) ask(ctx context.Context, s *source) Answer {
 		return Answer{Source: s.Identity(), At: time.Now(), Err: &Error{Kind: Suspended, RetryAfter: left}}
 	}
 
+	if s.Identity().Via.external() {
+		ctx = context.WithValue(ctx, lineKey{}, d.line)
+	}
 	a := Ask(ctx, s.Source, d.plan.Family)
 	s.mu.Lock()
 	s.last = a

@@ -99,11 +99,11 @@ func (s *DNS) overTLS(ctx context.Context, family Family, query []byte) ([]byte,
 	if err != nil {
 		return nil, networkError(err)
 	}
-	d := tls.Dialer{NetDialer: dialer(), Config: tlsConfig(s.Trust, host)}
-	conn, err := d.DialContext(ctx, network("tcp", family), s.Server)
+	plain, err := dial(ctx, "tcp", family, s.Server)
 	if err != nil {
 		return nil, lookupError(ctx, err)
 	}
+	conn := tls.Client(plain, tlsConfig(s.Trust, host)) // the first write makes the handshake
 	defer conn.Close()
 	stop := interrupt(ctx, conn)
 	defer stop()
@@ -187,7 +187,7 @@ func readReply(m *dns.Msg, family Family) (netip.Addr, error) {
 // overUDP sends a query, and retries with a backoff that starts at wait and doubles, until valid returns true for a response, or ctx ends.
 // It ignores other datagrams, because an attacker may know the port, but not the random ID of the query.
 func overUDP(ctx context.Context, family Family, server string, query []byte, wait time.Duration, valid func([]byte) bool) ([]byte, error) {
-	conn, err := dialer().DialContext(ctx, network("udp", family), server)
+	conn, err := dial(ctx, "udp", family, server)
 	if err != nil {
 		return nil, lookupError(ctx, err)
 	}

@@ -31,6 +31,7 @@ var errDisconnected = errors.New("the router has no external address")
 type Error struct {
 	Kind       Kind
 	RetryAfter time.Duration // for Throttled, the source's Retry-After header, if any; for Suspended, the remaining pause
+	Lost       bool          // a local source knows that the line has no public address; Err says why
 	Err        error
 }
 
@@ -63,6 +64,11 @@ func KindOf(err error) Kind {
 // fail returns an *Error with a formatted message.
 func fail(k Kind, format string, args ...any) error {
 	return &Error{Kind: k, Err: fmt.Errorf(format, args...)}
+}
+
+// lost returns the *Error of a local source that knows that the line has no public address.
+func lost(format string, args ...any) error {
+	return &Error{Kind: NoAnswer, Lost: true, Err: fmt.Errorf(format, args...)}
 }
 
 // networkError converts a network error to an *Error: Untrusted for an invalid certificate, otherwise NoAnswer.

@@ -24,6 +24,14 @@ type Finding struct {
 	Detail string       // explanation for users
 }
 
+// isShared reports whether an address is one that carriers assign behind their NAT (RFC 6598).
+func isShared(a netip.Addr) bool { return netip.MustParsePrefix("100.64.0.0/10").Contains(a) }
+
+// behindCarrier explains a shared address to users.
+func behindCarrier(what string, a netip.Addr) string {
+	return fmt.Sprintf("%s is %s, which is behind carrier-grade NAT (RFC 6598)", what, a)
+}
+
 // findNAT compares the verified address with the router's external one. If they differ, connections from the Internet to the verified
 // address do not reach the router.
 func findNAT(router, verified netip.Addr) []Finding {
@@ -31,7 +39,7 @@ func findNAT(router, verified netip.Addr) []Finding {
 		return nil
 	}
 	why := "another NAT is between them"
-	if netip.MustParsePrefix("100.64.0.0/10").Contains(router) {
+	if isShared(router) {
 		why = "the carrier shares that one among its customers (RFC 6598)"
 	} else if router.IsPrivate() {
 		why = "another router is before it"

@@ -5,12 +5,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 // Static is a configured address.
@@ -40,6 +43,9 @@ func (s *Addresses) Identity() Identity { return s.ID }
 // private addresses, which load balancers often have in addition.
 func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	all, err := s.List(ctx)
+	if apierrors.IsNotFound(err) {
+		return netip.Addr{}, lost("%w", err)
+	}
 	if err != nil {
 		return netip.Addr{}, networkError(err)
 	}
@@ -52,7 +58,10 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 			continue
 		}
 		if err := check(a, family); err != nil {
-			notPublicErr = err
+			notPublicErr = &Error{Kind: NotPublic, Lost: true, Err: errors.Unwrap(err)}
+			if isShared(a) {
+				notPublicErr = &Error{Kind: NotPublic, Lost: true, Err: errors.New(behindCarrier("the address", a))}
+			}
 			continue
 		}
 		if !slices.Contains(public, a) {
@@ -68,7 +77,7 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 	case notPublicErr != nil:
 		return netip.Addr{}, notPublicErr
 	}
-	return netip.Addr{}, fail(NoAnswer, "no %s address", family)
+	return netip.Addr{}, lost("no %s address", family)
 }
 
 // Interface is the stable address of a network interface of this machine. With hostNetwork, that is the node.
@@ -84,6 +93,12 @@ func (s *Interface) Identity() Identity { return s.ID }
 
 // Lookup returns the public address of the family. If there are several, it returns the stable one.
 func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error) {
+	fromKernel := s.InetSix == ""
+	if fromKernel {
+		if err := s.checkLink(); err != nil {
+			return netip.Addr{}, err
+		}
+	}
 	list := s.v4
 	if family == IPv6 {
 		list = s.v6
@@ -93,16 +108,19 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 		return netip.Addr{}, networkError(err)
 	}
 
+	shared := firstShared(found)
 	found = slices.DeleteFunc(found, func(a ifaddr) bool {
 		isOutside := s.Within.IsValid() && !s.Within.Contains(a.addr)
 		return check(a.addr, family) != nil || isOutside
 	})
+	if len(found) == 0 && shared.IsValid() {
+		return netip.Addr{}, lost("%s", behindCarrier("the address of interface "+s.Name, shared))
+	}
 	if len(found) == 0 {
-		return netip.Addr{}, fail(NoAnswer, "interface %s has no stable public %s address", s.Name, family)
+		return netip.Addr{}, lost("interface %s has no stable public %s address", s.Name, family)
 	}
 
 	// To choose among IPv6 addresses, stable needs their lifetimes. The kernel does not know those of addresses from another file.
-	fromKernel := s.InetSix == ""
 	if family == IPv6 && len(found) > 1 && fromKernel {
 		known, err := lifetimes()
 		if err != nil {
@@ -113,6 +131,32 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 		}
 	}
 	return stable(found), nil
+}
+
+// checkLink returns an error if the interface is missing or has lost its link, in which case it may still have its addresses.
+func (s *Interface) checkLink() error {
+	all, err := net.Interfaces()
+	if err != nil {
+		return networkError(err)
+	}
+	i := slices.IndexFunc(all, func(device net.Interface) bool { return device.Name == s.Name })
+	switch {
+	case i < 0:
+		return lost("there is no interface %s", s.Name)
+	case all[i].Flags&(net.FlagUp|net.FlagRunning) == net.FlagUp:
+		return lost("interface %s has no link", s.Name)
+	}
+	return nil
+}
+
+// firstShared returns the first address that belongs to carrier-grade NAT, or the zero address.
+func firstShared(addrs []ifaddr) netip.Addr {
+	for _, a := range addrs {
+		if isShared(a.addr) {
+			return a.addr
+		}
+	}
+	return netip.Addr{}
 }
 
 // stable prefers a configured address to addresses that the kernel has derived from a router's prefix. Among derived addresses, it prefers

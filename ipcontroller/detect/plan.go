@@ -16,6 +16,9 @@ type Plan struct {
 	Need    int      // number of providers that must agree
 	Rounds  int      // consecutive rounds, which query all sources, that must agree on a new address
 
+	Binding Binding // of the queries to providers
+	Probe   bool    // providers get canaries even while the router confirms the address, which it may keep on a dead line
+
 	Mode       wanip.Mode // how the IPv6 address is detected, for the ConfigMap
 	PrefixBits int        // length of the prefix, if known
 

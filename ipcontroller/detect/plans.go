@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -77,7 +78,7 @@ func (c Config) trust() (Trust, error) {
 func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	var errs settingErrors
 	p := Plan{Need: c.Need, Rounds: c.Rounds, Canary: c.Canary, Audit: c.Audit, Confirm: c.Confirm, RouterEvery: c.RouterEvery,
-		PerOperator: c.PerOperator}.withDefaults()
+		PerOperator: c.PerOperator, Probe: c.Line != ""}.withDefaults()
 	p.checkTiming(&errs)
 	var router Source
 	if c.Router != "" {
@@ -207,6 +208,36 @@ func (c FamilyConfig) setSources(errs *settingErrors, p *Plan, trust Trust, clus
 	if len(p.Sources) == 1 {
 		p.Need = 1 // a single source decides alone
 	}
+	p.Binding = c.binding(errs, p.Family)
+	if p.Family == IPv6 && c.Mode != ModePrefix && c.Mode != ModeOff {
+		p.PrefixBits = cmp.Or(c.PrefixBits, 64)
+		if p.PrefixBits < 48 || p.PrefixBits > 64 {
+			errs.add(fieldPrefix+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 48 to 64, for example 56")
+		}
+	}
+}
+
+// interfaceName matches the names of network interfaces. It requires a letter, which tells them from mistyped addresses.
+var interfaceName = regexp.MustCompile(`^[0-9]*[A-Za-z_][^\s/:]*$`)
+
+// binding returns the binding of the queries, and reports an invalid or useless one.
+func (c FamilyConfig) binding(errs *settingErrors, family Family) Binding {
+	const longestName = 15
+	field := family.String() + ".bind"
+	queriesProviders := c.Mode == ModeEcho || c.Mode == ModePrefix && c.Interface == ""
+	source, err := netip.ParseAddr(c.Bind)
+	switch {
+	case c.Bind == "":
+	case !queriesProviders:
+		errs.add(field, c.Bind, "must be empty, because no providers are queried for "+family.String())
+	case err == nil && isOf(family, source) && !source.IsUnspecified():
+		return Binding{Source: source}
+	case interfaceName.MatchString(c.Bind) && len(c.Bind) <= longestName:
+		return Binding{Interface: c.Bind}
+	default:
+		errs.add(field, c.Bind, fmt.Sprintf("must be the name of an interface, for example eth1, or an %s address of this machine", family))
+	}
+	return Binding{}
 }
 
 // within returns the prefix that interface addresses must be in, and reports an invalid one.
@@ -258,6 +289,8 @@ func (c FamilyConfig) hostID(errs *settingErrors, family Family) netip.Addr {
 	switch {
 	case family != IPv6:
 		errs.add(fieldPrefix+"mode", c.Mode, "must be another mode for IPv4, which has no host ids")
+	case c.HostID == "":
+		errs.add(fieldPrefix+"hostID", "", "must be set, for example to ::53. To detect only the prefix, use mode echo or interface")
 	case err != nil || !host.Is6() || host.Zone() != "":
 		errs.add(fieldPrefix+"hostID", c.HostID, "must be the lower bits of an IPv6 address, for example ::53")
 	case c.PrefixBits < 0 || c.PrefixBits > 127:

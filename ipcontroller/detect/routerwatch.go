@@ -75,6 +75,12 @@ func (w *watch) awaitRouterChange(ctx context.Context, before netip.Addr, wait t
 // handleRouterAnswer stores an answer of the router, schedules the next query, and reacts to the address in the answer.
 func (w *watch) handleRouterAnswer(a Answer) {
 	const maxWait = time.Minute
+	wasDisconnected, isDisconnected := errors.Is(w.routerAnswer.Err, errDisconnected), errors.Is(a.Err, errDisconnected)
+	hasLeft := isDisconnected && !wasDisconnected && w.outage == Outage{}
+	isBack := a.Err == nil && w.routerAnswer.Err != nil && w.outage.Reason != ""
+	if hasLeft || isBack {
+		w.roundNow()
+	}
 	w.routerAnswer = a
 	if a.Err != nil && !w.routerDown() { // the router may not support our queries, so back off
 		w.nextRouter = a.At.Add(sleep.Doubled(w.plan.RouterEvery, max(maxWait, w.plan.RouterEvery), w.routerErrors))

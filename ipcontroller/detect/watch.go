@@ -17,6 +17,10 @@ import (
 type Start struct {
 	Addr      netip.Addr // the published address; invalid if there is none
 	Inherited bool       // another leader, or another node, has detected Addr, so a change needs one more round
+
+	// The findings of the previous leader, which stay until a round contradicts them.
+	Down        string
+	BehindCGNAT bool
 }
 
 // watch is the state of one Run. Only the goroutine of Run uses it. A round queries all sources; an audit is a periodic round. A canary is
@@ -30,6 +34,7 @@ type watch struct {
 	state     Confirming // the current address, and a new one that is not confirmed yet
 	published Decision   // the result of the last round
 	findings  []Finding  // properties of the Internet connection
+	outage    Outage     // whether the line is down
 	seen      sightings  // the recently reported addresses
 
 	nextRound, nextCanary, nextRouter time.Time // zero if not scheduled
@@ -57,6 +62,12 @@ func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
 		w.state = Confirming{Current: from.Addr, Inherited: from.Inherited}
 	}
 	w.urgent = !w.state.Current.IsValid()
+	if !d.plan.Static {
+		w.outage.Reason = from.Down
+	}
+	if canFindNAT := d.router != nil || d.plan.Binding != (Binding{}); from.BehindCGNAT && canFindNAT && d.plan.Family == IPv4 {
+		w.findings = []Finding{{Trait: BehindCGNAT, Detail: "the previous leader has found another NAT before the router"}}
+	}
 	if d.router != nil {
 		w.nextRouter = w.nextRound
 	}
@@ -170,10 +181,15 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 	if router.Addr.IsValid() {
 		w.routerAddr, w.triedAddr = router.Addr, router.Addr
 	}
-	w.updateFindings(answers, router, now)
+	w.updateFindings(answers, router, before, now)
+	w.outage = w.outage.Next(answers, w.state.Waiting())
 	w.scheduleAfterRound(answers, start, now)
+	if w.outage.Suspected {
+		w.urgent = true
+		w.nextRound = start.Add(w.plan.Confirm)
+	}
 	w.report(Report{Decision: w.published, Family: w.plan.Family, At: now, Round: true, Answers: answers, Findings: w.findings,
-		Changed: w.state.Current != before, Previous: before, plan: w.plan})
+		Changed: w.state.Current != before, Previous: before, Down: w.outage.Reason, plan: w.plan})
 }
 
 // applyStaticAddress publishes the configured address without any confirmation. If that is invalid, the current address is kept.
@@ -245,7 +261,7 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		w.urgent = true
 		w.nextRound = now.Add(w.jitter(wait))
 		w.nextCanary = time.Time{}
-		if noResponse(answers) {
+		if noResponse(answers) || w.outage.Reason != "" && !slices.ContainsFunc(answers, showsLife) {
 			// The site is probably offline. The next response of a canary starts a round at once.
 			w.nextCanary = w.nextCanaryTime(now)
 		}
@@ -253,14 +269,20 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 }
 
 // updateFindings detects NAT, a proxy and several Internet connections from the answers of a round.
-func (w *watch) updateFindings(answers []Answer, router Answer, now time.Time) {
+func (w *watch) updateFindings(answers []Answer, router Answer, before netip.Addr, now time.Time) {
 	w.seen = w.seen.add(now, answers)
 	findings := append(w.seen.findEgresses(), findProxy(answers)...)
-	if w.published.Status == Verified {
+	if own := w.plan.Binding.sharedAddress(); w.plan.Family == IPv4 && own.IsValid() {
+		nat := Finding{Trait: BehindCGNAT, Addrs: []netip.Addr{own}, Detail: behindCarrier("the line's own address", own)}
+		w.findings = append([]Finding{nat}, findings...)
+		return
+	}
+	hasNoNews := router.Err != nil && w.state.Current == before
+	if w.published.Status == Verified && !hasNoNews {
 		w.findings = append(findNAT(router.Addr, w.published.Addr), findings...)
 		return
 	}
-	// Without a quorum, there is no verified address to compare with the router's address, so an earlier BehindCGNAT finding is kept.
+	// Without a quorum or the router's answer, there are no two addresses to compare, so an earlier BehindCGNAT finding is kept.
 	for _, f := range w.findings {
 		if f.Trait == BehindCGNAT {
 			findings = append([]Finding{f}, findings...)
