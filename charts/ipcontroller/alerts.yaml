@@ -1,11 +1,15 @@
 # Alerts for a site's address, as a template. They use only this release's series, and have runbooks in docs/runbooks.
 {{- $of := printf "namespace=%q, job=%q" .Release.Namespace (include "ipcontroller.fullname" .) }}
 alerts:
+  {{- if .Line }}
+  {{- include "ipcontroller.lineAlert" (list .Line $of) | nindent 2 }}
+  {{- else }}
   - alert: SpokednsWANAddressUnknown
     expr: 'max by (family) (spokedns_wan_ip_known{ {{- $of -}} }) == 0'
     for: 2m
     severity: critical
     summary: 'The site''s address ({{ "{{ $labels.family }}" }}) is stale or unknown. Names keep the last one.'
+  {{- end }}
   - alert: SpokednsWANLeaderAbsent
     expr: 'sum(spokedns_wan_ip_leader{ {{- $of -}} }) != 1 or absent(spokedns_wan_ip_leader{ {{- $of -}} })'
     for: 1m
@@ -40,4 +44,4 @@ alerts:
     expr: 'max(spokedns_wan_ip_behind_cgnat{ {{- $of -}} }) > 0'
     for: 15m
     severity: info
-    summary: The router reports another address than sources on the Internet, so public clients cannot reach the site.
+    summary: The router reports another address than sources on the Internet, so public clients cannot reach the site there.

@@ -12,16 +12,38 @@ configMap: {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 ipv4.mode: {enum: [echo, service, node, interface, static, "off"]}
 ipv4.sources: {items: {type: string, pattern: "^[^=]+=[a-z+]+://.+"}}
+ipv4.bind: {pattern: "^[^\\s/:]{0,15}$"}
 ipv4.address: {pattern: "^([0-9]{1,3}(\\.[0-9]{1,3}){3})?$"}
 ipv4.service: {pattern: "^([a-z0-9-]+/[a-z0-9-]+)?$"}
 ipv6.mode: {enum: [echo, service, node, interface, prefix, static, "off"]}
 ipv6.sources: {items: {type: string, pattern: "^[^=]+=[a-z+]+://.+"}}
+ipv6.bind: {pattern: "^[^\\s/]*$"}
 ipv6.address: {pattern: "^([0-9a-fA-F:]*:[0-9a-fA-F:.]*)?$"}
 ipv6.service: {pattern: "^([a-z0-9-]+/[a-z0-9-]+)?$"}
 ipv6.prefixBits: {minimum: 1, maximum: 127}
 ipv6.hostId: {pattern: "^(::[0-9a-fA-F:]+)?$"}
 need: {minimum: 1}
 router: {pattern: "^((natpmp|upnp\\+http|ssdp)://.+)?$"}
+lines:
+  additionalProperties:
+    type: object
+    additionalProperties: false
+    properties:
+      ipv4: {$ref: "#/properties/ipv4"}
+      ipv6: {$ref: "#/properties/ipv6"}
+      need: {$ref: "#/properties/need"}
+      router: {$ref: "#/properties/router"}
+      names: {$ref: "#/properties/names"}
+      updateURLs: {$ref: "#/properties/updateURLs"}
+      port: {$ref: "#/properties/port"}
+      hostNetwork: {$ref: "#/properties/hostNetwork"}
+      replicas: {$ref: "#/properties/replicas"}
+      nodeSelector: {$ref: "#/properties/nodeSelector"}
+      tolerations: {$ref: "#/properties/tolerations"}
+      affinity: {$ref: "#/properties/affinity"}
+      podLabels: {$ref: "#/properties/podLabels"}
+      podAnnotations: {$ref: "#/properties/podAnnotations"}
+      extraArgs: {$ref: "#/properties/extraArgs"}
 names: {items: {type: string, pattern: "^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$"}}
 nameServers: {items: {type: string, pattern: "^[0-9a-fA-F:.\\[\\]]+$"}}
 updateURLs:

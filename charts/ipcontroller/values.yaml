@@ -38,6 +38,9 @@ ipv4:
   mode: echo
   # Address providers for mode echo, as PROVIDER[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify.
   sources: []
+  # Network interface or source address of the queries to address providers, which selects one of several Internet connections. Those of
+  # the node require hostNetwork.
+  bind: ""
   # The address, in mode static.
   address: ""
   # The Service as NAMESPACE/NAME, in mode service.
@@ -52,6 +55,8 @@ ipv6:
   mode: "off"
   # Address providers for modes echo and prefix, as PROVIDER[/NAME]=URL. Default: as for IPv4.
   sources: []
+  # As ipv4.bind.
+  bind: ""
   # The address, in mode static.
   address: ""
   # The Service as NAMESPACE/NAME, in mode service.
@@ -61,7 +66,7 @@ ipv6:
   interface: ""
   # Use only those addresses of the interface that are in this network, given in CIDR notation.
   within: ""
-  # Length of the prefix in bits, in mode prefix.
+  # Length of the site's prefix in bits. In every mode, it is stored with the address for targets with hostPart.
   prefixBits: 64
   # In mode prefix, the part of the address that follows the prefix, such as ::53.
   hostId: ""
@@ -71,6 +76,11 @@ need: 3
 
 # Router to query for the site's IPv4 address: natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900. Default: none.
 router: ""
+
+# Further Internet connections by name, such as {lte: {ipv4: {bind: wwan0}}}. Each gets a Deployment, and a ConfigMap with -NAME appended
+# (docs/wan-ip.md). A line has its own ipv4, ipv6, need, router, names, updateURLs and port, by default the next one. It can also replace
+# hostNetwork, replicas, nodeSelector, tolerations, affinity, podLabels, podAnnotations and extraArgs.
+lines: {}
 
 # Host names that should resolve to the site's addresses, such as home.example.org. The web page and /raw show whether they do.
 names: []

@@ -10,7 +10,8 @@
 {{- end }}
 
 {{- define "ipcontroller.selector" -}}
-app.kubernetes.io/name: spokedns-ipcontroller
+{{- /* Each further line has its own name, because the selector of the main line cannot change, and must not match its pods. */ -}}
+app.kubernetes.io/name: spokedns-ipcontroller{{ if .Path }}-{{ .Line }}{{ end }}
 app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
 {{- end }}
 
@@ -40,10 +41,10 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- define "ipcontroller.services" -}}
 {{- $services := list -}}
 {{- if eq .Values.ipv4.mode "service" -}}
-{{- $services = append $services (required "ipv4.service: must be NAMESPACE/NAME in mode service" .Values.ipv4.service) -}}
+{{- $services = append $services (required (print (.Path | default "") "ipv4.service: must be NAMESPACE/NAME in mode service") .Values.ipv4.service) -}}
 {{- end -}}
 {{- if eq .Values.ipv6.mode "service" -}}
-{{- $services = append $services (required "ipv6.service: must be NAMESPACE/NAME in mode service" .Values.ipv6.service) -}}
+{{- $services = append $services (required (print (.Path | default "") "ipv6.service: must be NAMESPACE/NAME in mode service") .Values.ipv6.service) -}}
 {{- end -}}
 {{- $services | uniq | join "," -}}
 {{- end }}

@@ -1,10 +1,12 @@
+{{- include "ipcontroller.forEachLine" (list . "ipcontroller.line.deployment") }}
+{{- define "ipcontroller.line.deployment" }}
 {{- if or (eq .Values.ipv4.mode "interface") (eq .Values.ipv6.mode "interface") (and (eq .Values.ipv6.mode "prefix") .Values.ipv6.interface) }}
 {{- if not .Values.hostNetwork }}
-{{- fail "hostNetwork: false: must be true, to read the node's interfaces instead of the pod's" }}
+{{- fail (print (.Path | default "") "hostNetwork: false: must be true, to read the node's interfaces instead of the pod's") }}
 {{- end }}
 {{- end }}
 {{- if and (eq .Values.ipv4.mode "off") (eq .Values.ipv6.mode "off") }}
-{{- fail "ipv4.mode: off: must be another mode, because ipv6.mode is off, too" }}
+{{- fail (print (.Path | default "") "ipv4.mode: off: must be another mode, because ipv6.mode is off, too") }}
 {{- end }}
 {{- $secrets := list }}
 {{- range $i, $url := .Values.updateURLs }}
@@ -64,9 +66,15 @@ spec:
           args:
             - --config-map={{ .Values.configMap }}
             - --lease={{ .Values.lease }}
+            {{- with .Line }}
+            - --line={{ . }}
+            {{- end }}
             - --ipv4-mode={{ .Values.ipv4.mode }}
             {{- range .Values.ipv4.sources }}
             - {{ printf "--ipv4-sources=%s" . | quote }}
+            {{- end }}
+            {{- with .Values.ipv4.bind }}
+            - {{ printf "--ipv4-bind=%s" . | quote }}
             {{- end }}
             {{- with .Values.ipv4.address }}
             - --ipv4-address={{ . }}
@@ -84,6 +92,9 @@ spec:
             {{- range .Values.ipv6.sources }}
             - {{ printf "--ipv6-sources=%s" . | quote }}
             {{- end }}
+            {{- with .Values.ipv6.bind }}
+            - {{ printf "--ipv6-bind=%s" . | quote }}
+            {{- end }}
             {{- with .Values.ipv6.address }}
             - --ipv6-address={{ . }}
             {{- end }}
@@ -96,9 +107,11 @@ spec:
             {{- with .Values.ipv6.within }}
             - --ipv6-within={{ . }}
             {{- end }}
-            {{- if eq .Values.ipv6.mode "prefix" }}
+            {{- if or (eq .Values.ipv6.mode "prefix") (ne (.Values.ipv6.prefixBits | default 64 | int) 64) }}
             - --ipv6-prefix-bits={{ .Values.ipv6.prefixBits }}
-            - --ipv6-host-id={{ required "ipv6.hostId: must be the lower bits of the address in mode prefix, such as ::53" .Values.ipv6.hostId }}
+            {{- end }}
+            {{- if eq .Values.ipv6.mode "prefix" }}
+            - --ipv6-host-id={{ required (print (.Path | default "") "ipv6.hostId: must be the lower bits of the address in mode prefix, such as ::53. To detect only the prefix, use mode echo or interface") .Values.ipv6.hostId }}
             {{- end }}
             - --need={{ .Values.need }}
             {{- with .Values.router }}
@@ -179,3 +192,4 @@ spec:
                   matchLabels:
                     {{- include "ipcontroller.selector" . | nindent 20 }}
         {{- end }}
+{{- end }}

@@ -1,3 +1,5 @@
+{{- include "ipcontroller.forEachLine" (list . "ipcontroller.line.networkPolicy") }}
+{{- define "ipcontroller.line.networkPolicy" }}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -53,4 +55,5 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}
+{{- end }}
 {{- end }}

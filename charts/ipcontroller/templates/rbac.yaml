@@ -1,3 +1,5 @@
+{{- include "ipcontroller.forEachLine" (list . "ipcontroller.line.rbac") }}
+{{- define "ipcontroller.line.rbac" }}
 {{- if .Values.rbac.create }}
 {{- $name := include "ipcontroller.fullname" . }}
 {{- $clusterName := printf "%s:%s" .Release.Namespace $name }}
@@ -77,5 +79,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $clusterName | quote }}}
 subjects:
   - {{ $subject }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,3 +1,5 @@
+{{- include "ipcontroller.forEachLine" (list . "ipcontroller.line.service") }}
+{{- define "ipcontroller.line.service" }}
 {{- if .Values.service.enabled }}
 apiVersion: v1
 kind: Service
@@ -19,4 +21,5 @@ spec:
     {{- range .Values.service.extraPorts }}
     - {name: http-{{ . }}, port: {{ . }}, targetPort: http, protocol: TCP}
     {{- end }}
+{{- end }}
 {{- end }}

@@ -1,3 +1,5 @@
+{{- include "ipcontroller.forEachLine" (list . "ipcontroller.line.serviceMonitor") }}
+{{- define "ipcontroller.line.serviceMonitor" }}
 {{- if .Values.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -19,4 +21,5 @@ spec:
       {{- with .Values.serviceMonitor.scrapeTimeout }}
       scrapeTimeout: {{ . }}
       {{- end }}
+{{- end }}
 {{- end }}
