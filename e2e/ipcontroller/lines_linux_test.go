@@ -2,6 +2,8 @@ package ipcontroller_test
 
 import (
 	"fmt"
+	"io"
+	"net/http"
 	"net/netip"
 	"os/exec"
 	"strings"
@@ -53,7 +55,7 @@ func TestOneOfTwoLinesFailsReturnsAndIsBehindCGNAT(t *testing.T) {
 		h.site, err = stack.NewSite(h.own.Dir, providers, public)
 		h.must(err)
 		t.Cleanup(h.site.Close)
-		args := append(fastArgs(), "--line="+name, "--ipv4-bind="+bind)
+		args := append(fastArgs(), "--open-pages", "--line="+name, "--ipv4-bind="+bind)
 		replica := h.start(stack.IPControllerConfig{Name: name, Kubeconfig: inside, Network: network, Args: args})
 		h.awaitPublished(public)
 		return h, replica
@@ -92,6 +94,17 @@ func TestOneOfTwoLinesFailsReturnsAndIsBehindCGNAT(t *testing.T) {
 
 	lte.site.Down()
 	lte.awaitMetric(replica, is(1), "spokedns_wan_ip_line_down")
+	for _, path := range []string{"/", "/raw"} {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, replica.URL+path, nil)
+		lte.must(err)
+		response, err := http.DefaultClient.Do(request)
+		lte.must(err)
+		body, err := io.ReadAll(response.Body)
+		response.Body.Close()
+		if err != nil || !strings.Contains(string(body), "none of 5 address providers can be reached") {
+			t.Errorf("%s does not have the reason: %v\n%s", path, err, body)
+		}
+	}
 
 	events, err := fiber.client.EventsV1().Events(fiber.ns).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=LineDown"})
 	fiber.must(err)

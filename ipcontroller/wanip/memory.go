@@ -96,7 +96,9 @@ func (s observation) isSameDetection(found Finding) bool {
 func (m *memory) configMapRead(s State, problem error, now time.Time) {
 	m.saveValid(now)
 	isNextWrite := s.Sequence == m.state.Sequence+1 && now.Sub(m.readAt) <= StaleAfter // false for a restored backup
-	if problem != nil {                                                                // the last valid addresses stay in use, so what speaks against them must stay, too
+
+	// With an invalid ConfigMap, the last valid addresses stay in use. So what speaks against them must stay, too.
+	if problem != nil {
 		s.IPv4.Down, s.IPv6.Down, s.BehindCGNAT = m.state.IPv4.Down, m.state.IPv6.Down, m.state.BehindCGNAT
 	}
 	m.state = s
