@@ -98,7 +98,8 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	h := newHarness(t, stack.SiteConfig{Host: network.Outside})
 	kubeconfigInNetwork, err := network.Kubeconfig(h.account)
 	h.must(err)
-	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: kubeconfigInNetwork, Network: network, Args: fastArgs()})
+	args := append(fastArgs(), "--open-pages") // the test does not reach /raw over loopback
+	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: kubeconfigInNetwork, Network: network, Args: args})
 	h.awaitPublished(first)
 	b := h.startReplica("b")
 	h.awaitMetric(b, is(0), "spokedns_wan_ip_leader")
