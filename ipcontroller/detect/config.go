@@ -2,6 +2,7 @@ package detect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -48,6 +49,9 @@ const (
 	ModeStatic    = "static"
 	ModeOff       = "off"
 )
+
+// ErrGone is wrapped by a Cluster if the object does not exist. Unlike other errors, that shows that there is no address.
+var ErrGone = errors.New("no address")
 
 // Cluster provides the addresses for the modes service and node.
 type Cluster interface {

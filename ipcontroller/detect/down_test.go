@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/ipcontroller/detect"
@@ -68,7 +66,7 @@ func TestWhatShowsThatALineIsDown(t *testing.T) {
 		"a Service has two":        {service(nil, addr(siteIPv4), addr(otherIPv4)), ""},
 		"a Service has none":       {service(nil), "no ipv4 address"},
 		"a Service is behind NAT":  {service(nil, addr("100.64.0.7")), "carrier-grade NAT"},
-		"a Service is gone":        {service(apierrors.NewNotFound(schema.GroupResource{Resource: "services"}, "a")), "not found"},
+		"a Service is gone":        {service(fmt.Errorf("%w: not found", detect.ErrGone)), "not found"},
 		"the API server is down":   {service(errors.New("connection refused")), ""},
 		"an interface has none":    {ask(&detect.Interface{ID: local, Name: "lo"}), "has no stable public ipv4 address"},
 		"an interface is gone":     {ask(&detect.Interface{ID: local, Name: "missing0"}), "there is no interface missing0"},

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 // Static is a configured address.
@@ -43,7 +41,7 @@ func (s *Addresses) Identity() Identity { return s.ID }
 // private addresses, which load balancers often have in addition.
 func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	all, err := s.List(ctx)
-	if apierrors.IsNotFound(err) {
+	if errors.Is(err, ErrGone) {
 		return netip.Addr{}, lost("%w", err)
 	}
 	if err != nil {
