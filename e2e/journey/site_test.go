@@ -140,6 +140,7 @@ type setup struct {
 	views     []view
 	hub       []string // the hub's addresses; default: hub4
 	check     string   // the hub's health check, as YAML; empty: none
+	targets   string   // YAML mapping of the targets besides the hub
 	overrides string   // YAML mapping; empty leaves the default
 	options   string   // YAML of further settings, at top level
 	program   string   // of startPod; default: the current webhook
@@ -165,6 +166,9 @@ func (c setup) yaml(s *site) string {
 		hub = []string{hub4}
 	}
 	fmt.Fprintf(&b, "targets:\n  hub: {static: ['%s'], check: %s}\n", strings.Join(hub, "', '"), cmp.Or(c.check, "null"))
+	if c.targets != "" {
+		b.WriteString(indent(2, c.targets))
+	}
 	if c.overrides != "" {
 		fmt.Fprintf(&b, "overrides: %s\n", c.overrides)
 	}
