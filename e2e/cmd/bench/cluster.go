@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +38,8 @@ type cluster struct {
 	hostCount             int            // number of Ingresses
 	routeAnnotations      map[string]any // of new IngressRoutes
 
+	firstAddress func(k int) string // of the Ingresses from createIngresses
+
 	mu        sync.Mutex
 	addresses map[int]string // in the status of each Ingress
 }
@@ -44,6 +47,7 @@ type cluster struct {
 // startCluster starts a cluster in which the webhook has its usual permissions and these additional ones.
 func (b *bench) startCluster(ctx context.Context, permissions ...rbacv1.PolicyRule) (*cluster, error) {
 	c := &cluster{addresses: map[int]string{}, values: values{config: classConfig, sources: []string{"ingress"}}}
+	c.firstAddress = func(k int) string { return hostAddress(k, firstGeneration) }
 	var err error
 	if c.webhook, err = stack.Program(ctx, "webhook"); err != nil {
 		return nil, err
@@ -118,7 +122,7 @@ func (b *bench) createIngresses(ctx context.Context, c *cluster, n int) error {
 			if err := c.createIngress(ctx, k); err != nil {
 				return err
 			}
-			return c.setAddress(ctx, k, hostAddress(k, firstGeneration))
+			return c.setAddress(ctx, k, c.firstAddress(k))
 		})
 	}
 	return g.Wait()
@@ -254,7 +258,11 @@ func awaitAddress(ctx context.Context, nameServer, name, address string) error {
 }
 
 func checkAddress(ctx context.Context, nameServer, name, address string) error {
-	got, err := stack.Query(ctx, nameServer, name, "A")
+	typ := "A"
+	if strings.Contains(address, ":") {
+		typ = "AAAA"
+	}
+	got, err := stack.Query(ctx, nameServer, name, typ)
 	if err == nil && (len(got) != 1 || got[0] != address) {
 		err = fmt.Errorf("%s answers %s with %v, must be %s", nameServer, name, got, address)
 	}

@@ -200,10 +200,18 @@ func (c *cluster) awaitCommonAddress(ctx context.Context, nameServer, address st
 
 // writeWANAddress writes the ConfigMap as the ipcontroller does.
 func (c *cluster) writeWANAddress(ctx context.Context, address string) error {
+	return c.writeFindings(ctx, verified(netip.MustParseAddr(address)), wanip.Finding{})
+}
+
+// verified returns the finding for an address that has just been detected.
+func verified(addr netip.Addr) wanip.Finding {
 	now := time.Now()
+	return wanip.Finding{Status: wanip.Verified, Addr: addr, DetectedAt: now, VerifiedAt: now, ChangedAt: now}
+}
+
+func (c *cluster) writeFindings(ctx context.Context, v4, v6 wanip.Finding) error {
 	cm, err := wanip.Encode(wanip.State{
-		IPv4:      wanip.Finding{Status: wanip.Verified, Addr: netip.MustParseAddr(address), DetectedAt: now, VerifiedAt: now, ChangedAt: now},
-		WrittenAt: now, Sequence: 1, Leader: wanip.Leader{Holder: "ipcontroller-0", Epoch: 1},
+		IPv4: v4, IPv6: v6, WrittenAt: time.Now(), Sequence: 1, Leader: wanip.Leader{Holder: "ipcontroller-0", Epoch: 1},
 	})
 	if err != nil {
 		return err

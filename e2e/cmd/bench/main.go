@@ -72,6 +72,7 @@ func subjects() []subject {
 		{"traefik", (*bench).traefik},
 		{"readiness", (*bench).readiness},
 		{"standby", (*bench).standby},
+		{"combined", (*bench).combined},
 		{"process", (*bench).process},
 		{"hub", (*bench).hub},
 		{"list", (*bench).list},
