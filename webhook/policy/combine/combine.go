@@ -149,7 +149,7 @@ func (d *decision) node(name string) *Node {
 		n.read(d.in.Read(name))
 	} else {
 		n.choose(d.in.Now)
-		n.value = n.derive(nil)
+		n.value = n.derive(nil, inUse)
 		n.inheritHealth()
 	}
 	n.unchecked = slices.Concat(n.value.Families[IPv4].Addresses, n.value.Families[IPv6].Addresses)
@@ -267,10 +267,11 @@ func (n *Node) delayReturn(now time.Time) {
 
 // For returns what the target publishes for an object with these addresses or host name. The caller must not modify the result.
 func (n *Node) For(own []string) Value {
-	if n.usesOwn {
-		return n.derive(own)
+	v, from := n.narrowest(own)
+	if from == everyMember {
+		return Unknown("no member works that has an address for this name")
 	}
-	return n.value
+	return v
 }
 
 // Unchecked returns the addresses that the target's health check must test.

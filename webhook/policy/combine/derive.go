@@ -12,25 +12,26 @@ import (
 const defaultPrefixLength = 64
 
 // derive returns the value of a target that is not Plain, for an object with these addresses or host name.
-func (n *Node) derive(own []string) Value {
+func (n *Node) derive(own []string, from scope) Value {
+	members := n.membersIn(from)
 	switch {
 	case n.target.Kind == NAT:
 		return n.translated(own)
 	case n.target.Kind == Resolve && len(n.members) == 0:
 		return n.resolved(ValueOf(own))
-	case len(n.chosen) == 0:
+	case len(members) == 0:
 		unknown := Unknown("no member works, and none has had an address")
 		unknown.IsPending = n.isTentative
 		return unknown
 	case n.target.Kind == Resolve:
-		return n.resolved(n.chosen[0].For(own))
+		return n.resolved(members[0].valueIn(from, own))
 	case n.target.Kind == HostPart:
-		return n.withHostParts(n.chosen[0].For(own), own)
+		return n.withHostParts(members[0].valueIn(from, own), own)
 	case n.target.Kind == All:
-		return n.union(own)
+		return n.union(own, from)
 	}
-	for _, m := range n.chosen {
-		if v := m.For(own); !v.isEmpty() || v.HasUnknown() {
+	for _, m := range members {
+		if v := m.valueIn(from, own); v.mayExist() {
 			return v
 		}
 	}
@@ -96,9 +97,9 @@ func parsed(addresses []string) []netip.Addr {
 }
 
 // union returns the addresses of all chosen members. One that is unknown keeps its last ones, so that the others can still change.
-func (n *Node) union(own []string) (all Value) {
-	for _, m := range n.chosen {
-		v := m.For(own)
+func (n *Node) union(own []string, from scope) (all Value) {
+	for _, m := range n.membersIn(from) {
+		v := m.valueIn(from, own)
 		for i, f := range v.Families {
 			all.Families[i].Addresses = append(all.Families[i].Addresses, f.Addresses...)
 			if f.IsUnknown && len(f.Addresses) == 0 {

@@ -12,11 +12,15 @@ import (
 // or has not returned yet. The text only changes with the state.
 func (n *Node) Describe(own []string) (text string, hasFailure bool) {
 	var d description
+	if _, from := n.narrowest(own); from != everyMember {
+		d.from = from
+	}
 	d.add(n, own)
 	return strings.Join(d.parts, "; "), d.hasFailure
 }
 
 type description struct {
+	from       scope
 	parts      []string
 	seen       []*Node
 	hasFailure bool
@@ -36,9 +40,9 @@ func (d *description) add(n *Node, own []string) {
 	}
 	isComplete := false // an earlier member of First has the name's addresses
 	for _, m := range n.members {
-		v := m.For(own)
-		isUsed := slices.Contains(n.chosen, m) && !isComplete
-		isComplete = isComplete || isUsed && n.target.Kind == First && (!v.isEmpty() || v.HasUnknown())
+		v := m.valueIn(d.from, own)
+		isUsed := slices.Contains(n.membersIn(d.from), m) && !isComplete
+		isComplete = isComplete || isUsed && n.target.Kind == First && v.mayExist()
 		if isAlternative := n.target.Kind == First || n.target.Kind == All; isAlternative || !m.works() {
 			parts = append(parts, m.name+" "+m.describe(&v, isUsed))
 		}

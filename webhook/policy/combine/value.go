@@ -69,6 +69,9 @@ func (v *Value) isEmpty() bool {
 	return v.Host == "" && len(v.Families[IPv4].Addresses)+len(v.Families[IPv6].Addresses) == 0
 }
 
+// mayExist reports whether the value has something to publish, or may have once it is known.
+func (v *Value) mayExist() bool { return !v.isEmpty() || v.HasUnknown() }
+
 // HasUnknown reports whether a family is unknown.
 func (v *Value) HasUnknown() bool { return v.Families[IPv4].IsUnknown || v.Families[IPv6].IsUnknown }
 
