@@ -103,7 +103,8 @@ ifeq ($(KIND),pods)
 SIMULATIONS ?= TestRandomPodsGiveTheSameAnswers
 endif
 SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomFailoversKeepAllProperties \
-               TestRandomIntendedChangesArrive TestRandomSlipsCostNoRecords
+               TestRandomIntendedChangesArrive TestRandomSlipsCostNoRecords \
+               TestRandomCombinedTargetsFollowTheirMembers TestRandomWrappedTargetsKeepAllProperties
 .PHONY: simulate
 simulate: ## Run HISTORIES=10000 random histories of each kind, on all cores
 ## KIND=pods: 1000 of pods with their own name server; KIND=caches: 1000 with caches and narrow permissions

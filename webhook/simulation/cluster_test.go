@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
@@ -76,10 +77,12 @@ func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
 }
 
 // setWorld lets the webhook and external-dns see a world, as far as its faults allow.
-func (c *cluster) setWorld(w world) {
+func (c *cluster) setWorld(w world) { c.setObjects(w, c.manifests(w)) }
+
+// setObjects is like setWorld, for a world with these Kubernetes objects.
+func (c *cluster) setObjects(w world, objects []*unstructured.Unstructured) {
 	c.api.setFaults(w.faults)
 	synctest.Wait()
-	objects := c.manifests(w)
 	c.api.Replace(c.noObjects.With(objects))
 	if !w.has(externalDNSLags, apiDown) {
 		c.sources.Replace(c.noObjects.With(c.forExternalDNS(objects)))

@@ -126,7 +126,7 @@ func checkZonesRestored(t *testing.T, e edittest.Edit, before, after []string) {
 // another one.
 func refersToNothing(e edittest.Edit) bool {
 	text, isText := e.Old.(string)
-	isName := isText && e.Field != "static[]" && text != listedHost
+	isName := isText && e.Field != "static[]" && e.Field != "hostPart.address" && text != listedHost
 	misspellsName := e.Operation == edittest.Misspell && isName
 	return e.Operation == edittest.MisspellKey || misspellsName
 }

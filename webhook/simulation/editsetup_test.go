@@ -54,6 +54,8 @@ rules:
   - {match: {labelFilter: "tier=front", annotationFilter: "team=red"}, action: rewrite, target: outer}
   - {match: {serviceTypes: [LoadBalancer], targetCIDRs: [198.51.100.0/28]}, action: keep}
   - {match: {targetCIDRs: [10.20.0.0/24]}, action: rewrite, target: firewall}
+  - {match: {targetCIDRs: [10.30.0.0/24]}, action: rewrite, target: online}
+  - {match: {targetCIDRs: [10.40.0.0/24]}, action: rewrite, target: hosts}
   - {match: {hosts: [`+listedHost+`]}, action: rewrite, target: hub, evenWithoutObject: true}
   - {action: drop}`),
 		part(viewKind, "internal", `
@@ -71,6 +73,11 @@ rules:
 		part(targetKind, "outer", `gateway: {namespace: infra, name: outer}`),
 		part(targetKind, "site", `wanIP: {namespace: infra, name: site, families: [ipv4], plain: false}`),
 		part(targetKind, "firewall", `nat: {10.20.0.0/29: 203.0.113.64/29}`),
+		part(targetKind, "balancer", `static: [`+sourceHostName(1)+`]`),
+		part(targetKind, "cloud", `resolve: {target: balancer, nameServers: ["`+lookupServer+`"]}`),
+		part(targetKind, "both", `all: [cloud, hub]`),
+		part(targetKind, "online", `first: [firewall, both, site]`),
+		part(targetKind, "hosts", `hostPart: {prefix: hub, address: "`+fixedHostPart+`", length: 56}`),
 		part(settingsKind, "all", `
 names:
   exclusive: true
@@ -115,6 +122,8 @@ func workingObjects() []object {
 		{Kind: "service", Hosts: []string{"front"}, Addresses: address, Labels: texts{"tier": "front"}, Annotations: texts{"team": "red"}},
 		{Kind: "service", Hosts: []string{"direct"}, Addresses: []string{"198.51.100.7"}},
 		{Kind: "service", Hosts: []string{"translated"}, Addresses: []string{"10.20.0.1"}},
+		{Kind: "service", Hosts: []string{"combined"}, Addresses: []string{"10.30.0.1"}},
+		{Kind: "service", Hosts: []string{"prefixed"}, Addresses: []string{"10.40.0.1"}},
 		{Kind: "ingress", Class: "nginx", Namespace: excludedNamespace, Hosts: []string{"not-allowed"}, Addresses: address},
 	}
 

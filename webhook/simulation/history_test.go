@@ -53,6 +53,8 @@ type installation struct {
 	ForceDefault                      bool          // --force-default-targets
 	Template                          bool          // --fqdn-template gives names to the objects that are Templated
 
+	Wrappers []memberKind // each target is the only member of these combined targets, from the inside out
+
 	LocalView bool `shrink:"never"` // the view on server 0 is local, so each pod has a server 0 of its own
 
 	DomainFilter *zonesource.DomainFilter `shrink:"whole"` // of the view on server 0

@@ -21,15 +21,19 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
+	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
-// network simulates everything that the webhook reaches besides the API server: the DNS servers, and the addresses that it checks.
+// network simulates everything that the webhook reaches besides the API server: the DNS servers, the addresses that it checks, and the
+// host names that it looks up.
 type network struct {
 	servers [servers]*dnsServer
 	faults  atomic.Pointer[map[fault]bool]
 	timeout time.Duration                           // of the requests to a server that is down
 	changed func(server int, before, after records) // is called after each change by the webhook; it may be nil
 	wrap    func(*dnsServer) backend.Backend        // returns the backend for a server; nil: the server itself
+
+	lookUp func(host string) (resolver.Answer, error) // nil: constantAnswer
 }
 
 // refusedWeight is a value of the annotation webhook-weight with which the DNS services refuse a record.
@@ -105,6 +109,12 @@ func (n *network) forWebhook() server.Network {
 				return nil, errors.New("connection refused")
 			}
 			return connection{}, nil
+		},
+		Lookup: func(_ context.Context, _ []string, host string) (resolver.Answer, error) {
+			if n.lookUp != nil {
+				return n.lookUp(host)
+			}
+			return constantAnswer(host), nil
 		},
 		IdleWaitPerRecord: time.Minute,
 	}

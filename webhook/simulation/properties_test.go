@@ -65,7 +65,7 @@ const (
 // isLossOrLeak reports whether a violation means that a name is lost or leaked. That is true of a new property until it is listed here.
 func (v violation) isLossOrLeak() bool {
 	harmless := []property{
-		ownershipIntact, agreement, truthful, settles, deadRemoved, takesOver,
+		ownershipIntact, agreement, truthful, settles, deadRemoved, takesOver, noDeadBesideWorking,
 		noMemory, independence, noEffect, addressOnly, converges, // their checks also report noHarm if it is violated
 	}
 	return !slices.Contains(harmless, v.property)

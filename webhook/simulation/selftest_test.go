@@ -81,6 +81,8 @@ func TestEverySettingIsGenerated(t *testing.T) {
 	for seed := range histories {
 		h := generate(seed)
 		collect("", reflect.ValueOf(*h.file(h.Config)), values)
+		combined := generateCombined(seed).asHistory()
+		collect("", reflect.ValueOf(*combined.file(combined.Config)), values)
 		several := generateFleet(seed)
 		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], shareUnset)), values)
 	}
@@ -105,8 +107,8 @@ func TestEveryExceptionIsDescribed(t *testing.T) {
 
 func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
 	for seed := range uint64(50) {
-		a := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed))
-		b := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed))
+		a := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed), generateCombined(seed), generateWrapped(seed))
+		b := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed), generateCombined(seed), generateWrapped(seed))
 		if a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}

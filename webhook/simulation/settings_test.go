@@ -107,7 +107,7 @@ func (h *history) flags() []string {
 // file returns the webhook's configuration.
 func (h *history) file(c configuration) *config.File {
 	in := h.Installation
-	f := &config.File{Targets: c.Targets, Overrides: c.Overrides, Names: c.Names, Options: defaultOptions()}
+	f := &config.File{Targets: wrapped(c.Targets, in.Wrappers), Overrides: c.Overrides, Names: c.Names, Options: defaultOptions()}
 	for _, v := range c.Views {
 		f.Views = append(f.Views, h.view(v))
 	}

@@ -56,6 +56,16 @@ func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
 	runSeeds(t, defaultPods, generatePods, simulatePods)
 }
 
+func TestRandomCombinedTargetsFollowTheirMembers(t *testing.T) {
+	const defaultCombined = defaultHistories / 4
+	runSeeds(t, defaultCombined, generateCombined, simulateCombined)
+}
+
+func TestRandomWrappedTargetsKeepAllProperties(t *testing.T) {
+	const defaultWrapped = defaultHistories / 8
+	runSeeds(t, defaultWrapped, generateWrapped, simulate)
+}
+
 // runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them. With -results, it only
 // stores the results.
 func runSeeds[T any, H anyHistory[T]](
