@@ -17,6 +17,7 @@ func (n *Node) choose(now time.Time) {
 		n.chooseAmongAlternatives(now)
 	}
 	n.isTentative = n.isTentative || slices.ContainsFunc(n.chosen, (*Node).IsTentative)
+	n.awaitsMember = n.awaitsMember || slices.ContainsFunc(n.members, func(m *Node) bool { return m.awaitsMember })
 }
 
 func (n *Node) chooseAmongAlternatives(now time.Time) {
@@ -41,8 +42,8 @@ func (n *Node) chooseAmongAlternatives(now time.Time) {
 	if n.target.Kind == First && len(n.chosen) > 0 {
 		preferred = n.members[:slices.Index(n.members, n.chosen[len(n.chosen)-1])]
 	}
-	hasNewMember := slices.ContainsFunc(preferred, func(m *Node) bool { return m.memory.Health == nil })
-	n.isTentative = hasNewMember && now.Sub(n.memory.Began).Abs() < tentativeTime
+	isAwaited := func(m *Node) bool { return m.memory.Health == nil && now.Sub(n.memory.Began).Abs() < tentativeTime }
+	n.isTentative, n.awaitsMember = slices.ContainsFunc(preferred, isAwaited), slices.ContainsFunc(n.members, isAwaited)
 
 	if len(n.chosen) == 0 { // like a target of its own, a member whose check has never passed is better than no address
 		n.chosen = n.membersWhere(func(m *Node) bool { return m.state != health.Down && !m.value.isEmpty() })

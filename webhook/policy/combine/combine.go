@@ -105,6 +105,7 @@ type Node struct {
 	why             string    // it is down or unknown
 	returnsAt       time.Time // while it is recovering
 	isTentative     bool
+	awaitsMember    bool // like isTentative, but for any member, also one that is not in use
 	memory          remembered
 }
 
@@ -269,7 +270,8 @@ func (n *Node) delayReturn(now time.Time) {
 func (n *Node) For(own []string) Value {
 	v, from := n.narrowest(own)
 	if from == everyMember {
-		return Unknown("no member works that has an address for this name")
+		v = Unknown("no member works that has an address for this name")
+		v.IsPending = n.awaitsMember
 	}
 	return v
 }
