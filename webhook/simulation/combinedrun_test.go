@@ -176,6 +176,9 @@ func (r *combinedRun) checkWrite(_ int, before, after records) {
 			r.report(noGap, object, "has lost its records %v", old)
 		}
 		justified := r.contributions(object, justifiedMembers)
+		if r.step.Load() == 0 { // a new name does not wait for the first check or lookup of a member if a later one works
+			justified = r.contributions(object, everyMember)
+		}
 		for _, value := range current.values() {
 			if !slices.Contains(old.values(), value) && !slices.ContainsFunc(justified, func(c contribution) bool { return c.has(value) }) {
 				r.report(onlyJustified, object, "has got %s, but may only get %v", value, currentValues(justified))
