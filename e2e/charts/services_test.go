@@ -86,6 +86,9 @@ func TestDocumentedProviderValuesAreValid(t *testing.T) {
 		if !slices.Contains(externaldns.ProviderNames, name) { // the provider is not a part of external-dns
 			continue
 		}
+		if c.Args[0] == "serve-pihole" { // it has a flag of its own, and passes the others to external-dns
+			c.Args = slices.Replace(c.Args, 0, 2, "--webhook-server", "--provider=pihole", "--source=fake", "--policy=sync")
+		}
 		config := externaldns.NewConfig()
 		if err := config.ParseFlags(c.Args); err != nil {
 			t.Errorf("%s: external-dns cannot parse %q: %v", name, c.Args, err)
