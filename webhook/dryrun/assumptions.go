@@ -177,13 +177,14 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 
 // Assumptions returns a note for the objects and for each target whose address is assumed.
 func (s *Session) Assumptions() (notes []string) {
+	combined := policy.Combined(s.given.Targets)
 	for _, name := range slices.Sorted(maps.Keys(s.given.Targets)) {
 		target := s.given.Targets[name]
 		if target.Resolve != nil && s.settings.Manifests != nil {
 			notes = append(notes, "target "+name+": host names are not looked up: planned with address "+assumedIPv4)
 		}
-		if target.First != nil || target.All != nil {
-			notes = append(notes, "target "+name+": no health checks are run: planned as if they pass")
+		if combined[name].HasCheck {
+			notes = append(notes, "target "+name+": no health checks are run: planned as if they pass, unless the webhook has stored a failure")
 		}
 	}
 	if s.settings.Manifests == nil {

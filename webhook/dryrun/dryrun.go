@@ -142,6 +142,9 @@ func (s *Settings) open(ctx context.Context, f *config.File) (*Session, error) {
 		started.Stop()
 		return nil, err
 	}
+	if zones.OfCluster {
+		started.ReadChoices(ctx)
+	}
 	go func() { _ = started.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	return started, nil
 }

@@ -38,19 +38,17 @@ func (p *publisher) rewriteToCombined(recs []rec, own []string) error {
 		return p.holdAddresses(recs, current.whyUnknown(name))
 	}
 	var hasFailure bool
-	if p.verdict.members, hasFailure = p.host.run.describe(name, own); hasFailure {
+	if p.verdict.members, hasFailure = p.host.run.describe(name, p.view, own); hasFailure {
 		p.verdict.addHealthNote(p.verdict.members)
 	}
 
-	v := current.Combined.For(own)
+	v := current.Combined.InView(own, p.view.allowsOfMember)
 	p.verdict.isPending = v.IsPending
 	if slices.Contains(v.Via, p.host.name) {
 		return p.holdAddresses(recs, "target "+name+" resolves the name to itself; add a separate rule for this name")
 	}
+	p.removeForbiddenAnswers(&v, &recs[0])
 	values, unknownTypes := knownPart(&v)
-	if why := p.removeForbiddenAnswers(values, v.Resolved); why != "" {
-		return p.holdAddresses(recs, why)
-	}
 	if current.Combined.IsTentative() && p.hasOtherAddresses(&recs[0], v.All()) {
 		p.verdict.isPending = true
 		return p.holdAddresses(recs, "its address may be that of a member of target "+name+" of which nothing is known yet")
@@ -65,6 +63,12 @@ func (p *publisher) rewriteToCombined(recs []rec, own []string) error {
 	return p.emitKnown(recs, values, unknownTypes, ObjectAddresses{Problem: v.Why}.whyUnknown(name))
 }
 
+// described is a combined target, for the values of an object in a view.
+type described struct {
+	target, own string
+	view        *view
+}
+
 // description is the result of combine.Node.Describe.
 type description struct {
 	text       string
@@ -72,13 +76,13 @@ type description struct {
 }
 
 // describe returns what the members of a combined target do for an object. Most names share the text.
-func (r *run) describe(target string, own []string) (text string, hasFailure bool) {
-	key := [2]string{target, strings.Join(own, ",")}
+func (r *run) describe(target string, v *view, own []string) (text string, hasFailure bool) {
+	key := described{target, strings.Join(own, ","), v}
 	d, isCached := r.descriptions[key]
 	if !isCached {
-		d.text, d.hasFailure = r.addressesOf(target).Combined.Describe(own)
+		d.text, d.hasFailure = r.addressesOf(target).Combined.Describe(own, v.allowsOfMember)
 		if r.descriptions == nil {
-			r.descriptions = map[[2]string]description{}
+			r.descriptions = map[described]description{}
 		}
 		r.descriptions[key] = d
 	}
@@ -90,7 +94,7 @@ func knownPart(v *combine.Value) (known *answer, unknownTypes []string) {
 	known = &answer{}
 	for i, into := range []*[]string{combine.IPv4: &known.v4, combine.IPv6: &known.v6} {
 		if v.Families[i].IsUnknown {
-			unknownTypes = append(unknownTypes, []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}[i])
+			unknownTypes = append(unknownTypes, typesOfFamilies()[i])
 		} else {
 			*into = v.Families[i].Addresses
 		}
@@ -101,25 +105,40 @@ func knownPart(v *combine.Value) (known *answer, unknownTypes []string) {
 	return known, unknownTypes
 }
 
-// removeForbiddenAnswers removes the answers of DNS that the view may not publish. If nothing is left, it returns why: the resolver may
-// have another view of the name, or block it, so that must cost no record.
-func (p *publisher) removeForbiddenAnswers(values *answer, resolved []string) (why string) {
-	isForbidden := func(address string) bool {
-		mayBePublic := p.view.addresses.allowsAll() && !IsInternalName(p.view.name)
-		return slices.Contains(resolved, address) && (!p.view.addresses.allows(address) || mayBePublic && isPrivate(address))
-	}
-	if !slices.ContainsFunc(resolved, isForbidden) {
-		return ""
-	}
-	values.v4, values.v6 = slices.DeleteFunc(slices.Clone(values.v4), isForbidden), slices.DeleteFunc(slices.Clone(values.v6), isForbidden)
-	forbidden := slices.DeleteFunc(slices.Clone(resolved), func(address string) bool { return !isForbidden(address) })
-	why = "DNS answers with " + strings.Join(forbidden, ", ") + ", which is only published if the setting addresses of the view allows it"
-	if values.isEmpty() {
-		return why
-	}
-	p.verdict.addNote(why)
-	return ""
+// allowsOfMember implements combine.Filter.
+func (v *view) allowsOfMember(address string, isResolved bool) bool {
+	mayBePublic := v.addresses.allowsAll() && !IsInternalName(v.name)
+	return v.addresses.allows(address) && (!isResolved || !mayBePublic || !isPrivate(address))
 }
+
+// removeForbiddenAnswers removes the answers of DNS that the view may not publish. The resolver may have another view of the name, so
+// that must cost no record: a family that the name has, and of which nothing is left, becomes unknown.
+func (p *publisher) removeForbiddenAnswers(v *combine.Value, requested *rec) {
+	const isResolved = true
+	isAllowed := func(address string) bool { return p.view.allowsOfMember(address, isResolved) }
+	if !slices.ContainsFunc(v.Resolved, func(address string) bool { return !isAllowed(address) }) {
+		return
+	}
+	forbidden := slices.DeleteFunc(slices.Clone(v.Resolved), isAllowed)
+	why := "DNS answers with " + strings.Join(forbidden, ", ") + ", which is only published if the setting addresses of the view allows it"
+	for i, typ := range typesOfFamilies() {
+		f := &v.Families[i]
+		left := slices.DeleteFunc(slices.Clone(f.Addresses), func(address string) bool { return slices.Contains(forbidden, address) })
+		existing, _ := p.existing(requested, onlyType(typ)) // without them, there is nothing to keep
+		f.Addresses, f.IsUnknown = left, f.IsUnknown || len(left) == 0 && len(f.Addresses) > 0 && len(existing) > 0
+	}
+	switch {
+	case len(v.All()) == 0:
+		*v = combine.Unknown(why)
+	case v.HasUnknown():
+		v.Why = why
+	default:
+		p.verdict.addNote(why)
+	}
+}
+
+// typesOfFamilies returns the record types for combine.Value.Families.
+func typesOfFamilies() [2]string { return [2]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA} }
 
 // IsInternalName reports whether the name of a view says that it is for internal clients.
 func IsInternalName(view string) bool { return view == "internal" || view == "private" }

@@ -29,8 +29,9 @@ func withCombined(view string, all targets) policy.Config {
 func combinedFacts(c policy.Config) func(string) policy.ObjectAddresses {
 	lookups := map[string]combine.Lookup{
 		"lb.example.net":      {Addresses: []string{"2001:db8::7", "203.0.113.7"}},
-		"private.example.net": {Addresses: []string{"10.0.0.7"}},
+		"private.example.net": {Addresses: []string{"10.0.0.7"}, IsCurrent: true},
 		"mixed.example.net":   {Addresses: []string{"10.0.0.7", "203.0.113.7"}},
+		"dual.example.net":    {Addresses: []string{"10.0.0.7", "2001:db8::7"}},
 		"loop.example.net":    {Addresses: []string{"203.0.113.7"}, Aliases: []string{wwwHost}},
 		"broken.example.net":  {Problem: "SERVFAIL"},
 	}
@@ -42,7 +43,10 @@ func combinedFacts(c policy.Config) func(string) policy.ObjectAddresses {
 	}
 	in := combine.Input{Read: read, LookUp: func(h combine.Host) combine.Lookup { return lookups[h.Name] }, Now: time.Now()}
 	nodes, _ := policy.Combined(c.Targets).Decide(in, nil)
-	return func(target string) policy.ObjectAddresses { return policy.ObjectAddresses{Combined: nodes[target]} }
+	return func(target string) policy.ObjectAddresses {
+		v := nodes[target].For(nil)
+		return policy.ObjectAddresses{Values: v.All(), Combined: nodes[target]}
+	}
 }
 
 func TestCombinedTargets(t *testing.T) {
@@ -59,6 +63,7 @@ func TestCombinedTargets(t *testing.T) {
 		"a private answer":         {resolve, "outside", "private.example.net", existing, "DNS answers with 10.0.0.7"},
 		"a partly private answer":  {resolve, "outside", "mixed.example.net", "203.0.113.7", "DNS answers with 10.0.0.7"},
 		"a private answer, inside": {resolve, "internal", "private.example.net", "10.0.0.7", "rewrite to t"},
+		"a private family":         {resolve, "outside", "dual.example.net", existing + " 2001:db8::7", "DNS answers with 10.0.0.7"},
 		"an alias of itself":       {resolve, "public", "loop.example.net", existing, "resolves the name to itself"},
 		"a host part":              {hostPart, "public", "10.0.0.1 fd00::80", "203.0.113.9 2001:db8:9::80", "the /64 of site"},
 		"no IPv6 address":          {hostPart, "public", "10.0.0.1", "203.0.113.9", "rewrite to t"},
@@ -76,6 +81,25 @@ func TestCombinedTargets(t *testing.T) {
 		r := adjust(t, config, policy.Facts{Addresses: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing))}, in...)
 		if got := fmt.Sprint(r.Decisions); valuesIn(r) != c.want || !strings.Contains(got, c.wantInMessage) {
 			t.Errorf("%s: got %q by %s, want %q and %q", name, valuesIn(r), got, c.want, c.wantInMessage)
+		}
+	}
+}
+
+func TestAddressesThatAViewForbidsCostNoName(t *testing.T) {
+	const existing = "198.51.100.1"
+	for want, target := range map[string]policy.Target{
+		existing:                    {Resolve: &policy.Resolve{Target: "name"}},
+		"203.0.113.9 2001:db8:9::1": {First: []string{"inside", "resolved", "site"}},
+	} {
+		config := withCombined("public", targets{
+			"t": target, "name": {Static: []string{"private.example.net"}}, "inside": {Static: []string{"10.7.7.7"}},
+			"resolved": {Resolve: &policy.Resolve{Target: "name"}},
+		})
+		config.Views[0].Addresses = policy.OnlyPublic()
+		object := ingress("a/www", "nginx", wwwHost, "10.0.0.1")
+		facts := policy.Facts{Addresses: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing)), Claims: objects(object)}
+		if r := adjust(t, config, facts, endpointsWithTargets(object)...); valuesIn(r) != want {
+			t.Errorf("got %q by %v, want %q", valuesIn(r), r.Decisions, want)
 		}
 	}
 }

@@ -199,10 +199,11 @@ func (req *requestInView) hasAllowedAddress(o *outcome) bool {
 	return slices.ContainsFunc(targets, isUsable) || req.hasUnattributedAddress(o)
 }
 
-// mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown.
+// mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown. A combined target has the addresses
+// that DNS or a failure give it, so these never show that the configuration excludes a name.
 func (r *run) mayAllowTarget(v *view, target *answer) bool {
 	values := r.valuesOf(target)
-	return len(values) == 0 || v.addresses.allowsAny(values)
+	return len(values) == 0 || target.isCombined || v.addresses.allowsAny(values)
 }
 
 // mayKeep reports whether an outcome publishes one of the object's own targets in the view, unchanged or translated.

@@ -16,7 +16,7 @@ type run struct {
 	suggestions  map[string]string          // similar classes, by the unknown class
 	sites        map[string]Site            // by target, so that all names get the same addresses
 	objects      map[string]ObjectAddresses // by target, for the same reason
-	descriptions map[[2]string]description  // of combined targets, by target and the values of an object; nil until it is needed
+	descriptions map[described]description  // nil until it is needed
 	unreadable   map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
 	addresses    map[namespacedAddress]bool // of all objects; nil until they are needed
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 )
 
@@ -54,11 +55,20 @@ func (s *Server) storedState(ctx context.Context) (stored savedState, _ error) {
 	return stored, err
 }
 
-// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations and combined
-// targets. Its diagnosis reports an error.
+// ReadChoices gives a run on copies the members of combined targets that the running webhook uses, if it can read them.
+func (s *Server) ReadChoices(ctx context.Context) {
+	if len(policy.Combined(s.Configuration().Targets)) == 0 {
+		return
+	}
+	if stored, err := s.storedState(ctx); err == nil {
+		s.combined.Resume(stored.Combined)
+	}
+}
+
+// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations. Its diagnosis reports an error.
 func (s *Server) ReadEdits(ctx context.Context) {
 	if stored, err := s.storedState(ctx); err == nil {
-		s.resume(savedState{Edits: stored.Edits, Combined: stored.Combined})
+		s.resume(savedState{Edits: stored.Edits})
 	}
 }
 

@@ -13,7 +13,7 @@ const tentativeTime = 10 * time.Minute
 // choose sets the members in use. A member that is only unknown is neither added nor removed.
 func (n *Node) choose(now time.Time) {
 	n.chosen = n.members
-	if n.target.Kind == First || n.target.Kind == All {
+	if n.isChoice() {
 		n.chooseAmongAlternatives(now)
 	}
 	n.isTentative = n.isTentative || slices.ContainsFunc(n.chosen, (*Node).IsTentative)

@@ -74,7 +74,7 @@ type Checks interface {
 type Input struct {
 	Read   func(target string) Reading
 	LookUp func(Host) Lookup
-	Checks Checks // nil: all checks count as passed
+	Checks Checks // nil: checks count as passed, unless the Memory says otherwise
 	Now    time.Time
 }
 
@@ -84,11 +84,12 @@ type Memory map[string]remembered
 type remembered struct {
 	Last         []string        `json:"last,omitempty"`         // the last values that could be used
 	PrefixLength int             `json:"prefixLength,omitempty"` // of these values
+	HadPrefix    bool            `json:"hadPrefix,omitempty"`    // the member of HostPart has had an IPv6 address
 	Passing      []string        `json:"passing,omitempty"`      // the addresses that the check has let through
 	HasPassed    [2]bool         `json:"hasPassed,omitzero"`     // the check has ever passed, by family
 	Health       *health.Tracker `json:"health,omitempty"`       // nil until the target has worked or failed
 	Chosen       []string        `json:"chosen,omitempty"`       // the members in use
-	Began        time.Time       `json:"began,omitzero"`         // when the choice began without a former one
+	Began        time.Time       `json:"began,omitzero"`         // when the choice began, or got a new member
 }
 
 // Node is the state of a target at one time. It is immutable.
@@ -104,6 +105,7 @@ type Node struct {
 	state           health.State
 	why             string    // it is down or unknown
 	returnsAt       time.Time // while it is recovering
+	hasLostPrefix   bool
 	isTentative     bool
 	awaitsMember    bool // like isTentative, but for any member, also one that is not in use
 	memory          remembered
@@ -145,17 +147,25 @@ func (d *decision) node(name string) *Node {
 	n := &Node{name: name, target: d.targets[name], usesOwn: d.targets.UsesOwn(name), lookUp: d.in.LookUp, memory: d.before[name]}
 	for _, member := range n.target.Members {
 		n.members = append(n.members, d.node(member))
+		if _, isKnown := d.before[member]; !isKnown && n.isChoice() { // it may be a former member under another name
+			n.memory.Began = d.in.Now
+		}
 	}
 	if n.target.Kind == Plain {
 		n.read(d.in.Read(name))
 	} else {
 		n.choose(d.in.Now)
-		n.value = n.derive(nil, inUse)
+		n.notePrefix()
+		n.value = n.derive(query{})
 		n.inheritHealth()
 	}
 	n.unchecked = slices.Concat(n.value.Families[IPv4].Addresses, n.value.Families[IPv6].Addresses)
-	if n.target.HasCheck && d.in.Checks != nil && len(n.unchecked) > 0 {
+	switch {
+	case !n.target.HasCheck || len(n.unchecked) == 0:
+	case d.in.Checks != nil:
 		n.check(d.in.Checks)
+	case n.works() && n.memory.Health != nil && n.memory.Health.State(d.in.Now, time.Time{}, 0) == health.Down:
+		n.state, n.why = health.Down, "it has failed its last health check"
 	}
 	n.delayReturn(d.in.Now)
 	d.nodes[name] = n
@@ -189,6 +199,17 @@ func (n *Node) read(r Reading) {
 		n.value = Unknown(n.why)
 		n.value.IsPending = r.IsPending
 	}
+}
+
+func (n *Node) isChoice() bool { return n.target.Kind == First || n.target.Kind == All }
+
+// notePrefix finds out whether the member of HostPart lacks an IPv6 prefix that it has had. A combined member may lack one on purpose.
+func (n *Node) notePrefix() {
+	if n.target.Kind != HostPart || len(n.members) == 0 || n.members[0].target.Kind != Plain {
+		return
+	}
+	hasPrefix := len(n.members[0].value.Families[IPv6].Addresses) > 0
+	n.hasLostPrefix, n.memory.HadPrefix = n.memory.HadPrefix && !hasPrefix, n.memory.HadPrefix || hasPrefix
 }
 
 // inheritHealth gives a target the health of its best member in use.
@@ -267,8 +288,11 @@ func (n *Node) delayReturn(now time.Time) {
 }
 
 // For returns what the target publishes for an object with these addresses or host name. The caller must not modify the result.
-func (n *Node) For(own []string) Value {
-	v, from := n.narrowest(own)
+func (n *Node) For(own []string) Value { return n.InView(own, nil) }
+
+// InView is like For, but passes over the members of which a view allows no address. The result can still have such addresses.
+func (n *Node) InView(own []string, allows Filter) Value {
+	v, from := n.narrowest(query{own: own, allows: allows})
 	if from == everyMember {
 		v = Unknown("no member works that has an address for this name")
 		v.IsPending = n.awaitsMember

@@ -154,6 +154,16 @@ func TestHistories(t *testing.T) {
 		}},
 		"nat with a mapping": {target: policy.Target{First: []string{"nat", "lte"}}, own: "10.0.0.7", steps: []string{both + " → 192.0.2.7"}},
 		"nat without":        {target: policy.Target{First: []string{"nat", "lte"}}, own: "10.1.0.7", steps: []string{both + " → " + lte}},
+		"nat without, while the other is down": {target: policy.Target{First: []string{"nat", "lte"}}, own: "10.1.0.7", steps: []string{
+			both + " → " + lte, "lte=down → ? ?", both + " → " + lte,
+		}},
+		"a host name that was never found": {
+			target: policy.Target{All: []string{"own", "fiber", "lte"}}, others: others{"own": {Resolve: &policy.Resolve{}}}, own: "lb.example.net",
+			steps: []string{both + " → ? ?", "lb.example.net=servfail fiber=down → " + lte},
+		},
+		"a Service loses its prefix": {target: policy.Target{HostPart: &policy.HostPart{Prefix: "fiber", Address: "::25"}}, steps: []string{
+			"fiber=" + fiber + "," + six + " → " + fiber + " 2001:db8:1:100::25", "fiber=" + lte + " → " + lte + " ?",
+		}},
 		"resolve": {target: policy.Target{Resolve: &policy.Resolve{Target: "fiber"}}, steps: []string{
 			"fiber=lb.example.net → ? ?", "lb.example.net=" + lte + " → " + lte, "lb.example.net=servfail → " + lte, both + " → " + fiber,
 		}},
@@ -194,6 +204,27 @@ func TestAChoiceWithoutAFormerOneIsTentative(t *testing.T) {
 	}
 }
 
+func TestARenamedMemberIsAwaited(t *testing.T) {
+	s := newSite(policy.Target{First: []string{"fiber", "lte"}}, nil)
+	s.step(t, "fiber="+fiber+" lte="+lte)
+	s.targets = newSite(policy.Target{First: []string{"cable", "lte"}}, map[string]policy.Target{"cable": {}}).targets
+	if s.step(t, "1h"); !s.node.IsTentative() {
+		t.Error("the records may have the address of the new member")
+	}
+}
+
+func TestACommandKeepsAStoredFailure(t *testing.T) {
+	s := newSite(policy.Target{First: []string{"checked", "lte"}}, nil)
+	s.step(t, "checked="+fiber+" lte="+lte+" "+fiber+"=passes")
+	s.step(t, fiber+"=fails")
+	var stored combine.Memory
+	err := json.Unmarshal(s.stored, &stored)
+	nodes, _ := s.targets.Decide(combine.Input{Read: func(name string) combine.Reading { return s.readings[name] }, Now: s.now}, stored)
+	if got, _ := nodes["t"].Describe(nil, nil); err != nil || !strings.Contains(got, "checked is down") {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
 func TestEachMemberIsDescribed(t *testing.T) {
 	s := newSite(policy.Target{First: []string{"fiber", "lte"}}, nil)
 	for _, step := range [][2]string{
@@ -203,7 +234,7 @@ func TestEachMemberIsDescribed(t *testing.T) {
 		{"fiber=" + fiber, "target t: fiber works again, and can be used from 00:05:00 UTC; lte is used (198.51.100.1)"},
 	} {
 		s.step(t, step[0])
-		if got, hasFailure := s.node.Describe(nil); got != step[1] || hasFailure != strings.Contains(got, "lte is used") {
+		if got, hasFailure := s.node.Describe(nil, nil); got != step[1] || hasFailure != strings.Contains(got, "lte is used") {
 			t.Errorf("got %q and %t, want %q", got, hasFailure, step[1])
 		}
 	}

@@ -11,9 +11,9 @@ import (
 // defaultPrefixLength is that of one network.
 const defaultPrefixLength = 64
 
-// derive returns the value of a target that is not Plain, for an object with these addresses or host name.
-func (n *Node) derive(own []string, from scope) Value {
-	members := n.membersIn(from)
+// derive returns the value of a target that is not Plain, for a name.
+func (n *Node) derive(q query) Value {
+	members, own := n.membersIn(q.from), q.own
 	switch {
 	case n.target.Kind == NAT:
 		return n.translated(own)
@@ -24,18 +24,23 @@ func (n *Node) derive(own []string, from scope) Value {
 		unknown.IsPending = n.isTentative
 		return unknown
 	case n.target.Kind == Resolve:
-		return n.resolved(members[0].valueIn(from, own))
+		return n.resolved(members[0].valueIn(q))
 	case n.target.Kind == HostPart:
-		return n.withHostParts(members[0].valueIn(from, own), own)
+		return n.withHostParts(members[0].valueIn(q), own)
 	case n.target.Kind == All:
-		return n.union(own, from)
+		return n.union(q)
 	}
+	var unusable Value // the rules say why it is not published
 	for _, m := range members {
-		if v := m.valueIn(from, own); v.mayExist() {
+		v := m.valueIn(q)
+		if q.isServedBy(&v) {
 			return v
 		}
+		if !unusable.mayExist() {
+			unusable = v
+		}
 	}
-	return Value{}
+	return unusable
 }
 
 func (n *Node) translated(own []string) Value {
@@ -72,6 +77,9 @@ func (n *Node) withHostParts(v Value, own []string) Value {
 	if !n.target.HostPart.IsValid() {
 		hosts = parsed(ValueOf(own).Families[IPv6].Addresses)
 	}
+	if n.hasLostPrefix {
+		v.Families[IPv6].IsUnknown, v.Why = true, cmp.Or(v.Why, n.members[0].name+" has no IPv6 address now")
+	}
 	length := cmp.Or(n.target.Length, v.PrefixLength, defaultPrefixLength)
 	combined := Family{IsUnknown: v.Families[IPv6].IsUnknown && len(hosts) > 0}
 	isResolved := slices.ContainsFunc(v.Families[IPv6].Addresses, func(address string) bool { return slices.Contains(v.Resolved, address) })
@@ -97,9 +105,14 @@ func parsed(addresses []string) []netip.Addr {
 }
 
 // union returns the addresses of all chosen members. One that is unknown keeps its last ones, so that the others can still change.
-func (n *Node) union(own []string, from scope) (all Value) {
-	for _, m := range n.membersIn(from) {
-		v := m.valueIn(from, own)
+func (n *Node) union(q query) (all Value) {
+	var withoutAnswer Value // of a member whose host name has never been found
+	for _, m := range n.membersIn(q.from) {
+		v := m.valueIn(q)
+		if v.HasUnknown() && !q.isServedBy(&v) {
+			withoutAnswer = v
+			continue
+		}
 		for i, f := range v.Families {
 			all.Families[i].Addresses = append(all.Families[i].Addresses, f.Addresses...)
 			if f.IsUnknown && len(f.Addresses) == 0 {
@@ -108,6 +121,9 @@ func (n *Node) union(own []string, from scope) (all Value) {
 		}
 		all.Host, all.PrefixLength = cmp.Or(all.Host, v.Host), cmp.Or(all.PrefixLength, v.PrefixLength)
 		all.Resolved, all.Via = append(all.Resolved, v.Resolved...), append(all.Via, v.Via...)
+	}
+	if !all.mayExist() {
+		return withoutAnswer
 	}
 	return all.normalized()
 }

@@ -10,23 +10,23 @@ import (
 
 // Describe returns what each member does for an object with these addresses or host name, and why. hasFailure is true if a member is down,
 // or has not returned yet. The text only changes with the state.
-func (n *Node) Describe(own []string) (text string, hasFailure bool) {
-	var d description
-	if _, from := n.narrowest(own); from != everyMember {
+func (n *Node) Describe(own []string, allows Filter) (text string, hasFailure bool) {
+	d := description{query: query{own: own, allows: allows}}
+	if _, from := n.narrowest(d.query); from != everyMember {
 		d.from = from
 	}
-	d.add(n, own)
+	d.add(n)
 	return strings.Join(d.parts, "; "), d.hasFailure
 }
 
 type description struct {
-	from       scope
+	query
 	parts      []string
 	seen       []*Node
 	hasFailure bool
 }
 
-func (d *description) add(n *Node, own []string) {
+func (d *description) add(n *Node) {
 	if n.target.Kind == Plain || n.target.Kind == NAT || slices.Contains(d.seen, n) {
 		return
 	}
@@ -34,17 +34,17 @@ func (d *description) add(n *Node, own []string) {
 	var parts []string
 	switch n.target.Kind {
 	case Resolve:
-		parts = n.describeLookup(own)
+		parts = n.describeLookup(d.own)
 	case HostPart:
 		parts = []string{fmt.Sprintf("the IPv6 prefix is the /%d of %s", max(n.value.PrefixLength, n.target.Length), n.members[0].name)}
 	}
 	isComplete := false // an earlier member of First has the name's addresses
 	for _, m := range n.members {
-		v := m.valueIn(d.from, own)
+		v := m.valueIn(d.query)
 		isUsed := slices.Contains(n.membersIn(d.from), m) && !isComplete
-		isComplete = isComplete || isUsed && n.target.Kind == First && v.mayExist()
-		if isAlternative := n.target.Kind == First || n.target.Kind == All; isAlternative || !m.works() {
-			parts = append(parts, m.name+" "+m.describe(&v, isUsed))
+		isComplete = isComplete || isUsed && n.target.Kind == First && d.isServedBy(&v)
+		if n.isChoice() || !m.works() {
+			parts = append(parts, m.name+" "+m.describe(&v, isUsed, d.isServedBy(&v)))
 		}
 		d.hasFailure = d.hasFailure || m.state == health.Down || m.state == health.Recovering && !slices.Contains(n.chosen, m)
 	}
@@ -52,7 +52,7 @@ func (d *description) add(n *Node, own []string) {
 		d.parts = append(d.parts, "target "+n.name+": "+strings.Join(parts, "; "))
 	}
 	for _, m := range n.members {
-		d.add(m, own)
+		d.add(m)
 	}
 }
 
@@ -74,7 +74,7 @@ func (n *Node) describeLookup(own []string) []string {
 }
 
 // describe returns the state of a member, which has a value for the name.
-func (n *Node) describe(v *Value, isUsed bool) string {
+func (n *Node) describe(v *Value, isUsed, serves bool) string {
 	switch {
 	case n.state == health.Down && isUsed:
 		return "is down (" + n.why + "), and keeps its last addresses, because nothing replaces it"
@@ -86,6 +86,8 @@ func (n *Node) describe(v *Value, isUsed bool) string {
 		return "is not known to work"
 	case isUsed && v.isEmpty():
 		return "has no address for this name"
+	case isUsed && !serves:
+		return "has no address that the view allows (" + v.String() + ")"
 	case isUsed:
 		return "is used (" + v.String() + ")"
 	case n.state == health.Recovering:
