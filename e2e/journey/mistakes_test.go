@@ -53,7 +53,7 @@ func (s *site) mistakesInObjects() []mistake {
 		{"paused", apply(annotated("stopped", prefix+"webhook-pause", "true"))},
 		{"hostnme is ignored", apply(withAnnotation("hostnme", prefix+"hostnme", s.name("mqtt")))},
 		{`is "short"`, apply(withAnnotation("short", prefix+"hostname", "short"))},
-		{"but none for .*shop", apply(withAnnotation("zone", prefix+"hostname", strings.Replace(s.name("shop"), "example", "exmaple", 1)))},
+		{"but none for .*shop", apply(withAnnotation("zone", prefix+"hostname", strings.Replace(s.name("shop"), "example", "examples", 1)))},
 		{"spec.externalIPs", apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})},
 		{"12 names.* address", apply(withoutAddress...)},
 		{"--exclude-domains", apply(at("staging", "10.1.0.4"))},

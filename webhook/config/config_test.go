@@ -206,3 +206,13 @@ func TestATTLCanBeSeconds(t *testing.T) {
 		t.Errorf("got %v and %v, want 5m and 1m", v.TTL, v.Rules[0].TTL)
 	}
 }
+
+func TestATargetThatTakesOneOtherCanJustNameIt(t *testing.T) {
+	f, err := decode(good + "targets: {site: {wanIP: {}}, hosts: {hostPart: site}, lb: {static: [lb.example.net]}, apex: {resolve: lb}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if hosts, apex := f.Targets["hosts"].HostPart, f.Targets["apex"].Resolve; hosts.Prefix != "site" || apex.Target != "lb" {
+		t.Errorf("got %+v and %+v", hosts, apex)
+	}
+}

@@ -123,6 +123,7 @@ func TestInvalidCombinedTargets(t *testing.T) {
 		`targets.t.hostPart.length: "32": must be from 48 to 64`:           hostPart("", 32),
 		`targets.t.hostPart.address: "0.0.0.80": must be the host part`:    hostPart("0.0.0.80", 0),
 		`"::1:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::1:0:0:0:80", 64),
+		`"::2:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::2:0:0:0:80", 0),
 		"<nil>": {"t": {First: []string{"one", "line"}}, "one": {Static: []string{"203.0.113.1"}, Check: check}},
 	} {
 		if got := fmt.Sprint(withCombined("public", all).Validate()); !strings.Contains(got, want) {

@@ -19,11 +19,23 @@ type Resolve struct {
 	NameServers []string `yaml:"nameServers" help:"resolvers to ask, as ADDRESS or ADDRESS:PORT; default: those in /etc/resolv.conf"`
 }
 
+// SetWord parses the short form: the name of the target.
+func (r *Resolve) SetWord(text string) error {
+	r.Target = text
+	return nil
+}
+
 // HostPart combines an IPv6 prefix with the rest of an address.
 type HostPart struct {
 	Prefix  string `yaml:"prefix" help:"target whose IPv6 address has the prefix; its IPv4 addresses are published, too"`
 	Address string `yaml:"address" help:"fixed host part, such as ::80; default: that of each object's own IPv6 address"`
 	Length  int    `yaml:"length" help:"length of the prefix, from 48 to 64; default: the one that ipcontroller reports, or else 64"`
+}
+
+// SetWord parses the short form: the name of the target that has the prefix.
+func (h *HostPart) SetWord(text string) error {
+	h.Prefix = text
+	return nil
 }
 
 // kinds returns the fields of the target that are set, of those that exclude each other.
@@ -170,8 +182,8 @@ func NameServerAddress(text string) string {
 
 func (h *HostPart) validate(path string, errs *setting.Errors) {
 	const shortest, longest = 48, 64
-	length := h.Length
-	if length != 0 && (length < shortest || length > longest) {
+	length := cmp.Or(h.Length, longest) // ipcontroller may report any length, and no bit of the host part may be lost
+	if length < shortest || length > longest {
 		errs.Add(path+".length", h.Length, "must be from 48 to 64")
 		return
 	}
@@ -182,9 +194,9 @@ func (h *HostPart) validate(path string, errs *setting.Errors) {
 	switch {
 	case err != nil || !addr.Is6() || addr.Is4In6() || addr.Zone() != "" || addr.IsUnspecified():
 		errs.Add(path+".address", h.Address, "must be the host part of an IPv6 address, such as ::80")
-	case !netip.PrefixFrom(addr, max(length, shortest)).Masked().Addr().IsUnspecified():
-		rest := nat.WithPrefix(addr, netip.PrefixFrom(netip.IPv6Unspecified(), cmp.Or(length, longest)))
-		errs.Add(path+".address", h.Address, "must not have bits in the prefix; use "+rest.String()+", or a shorter length")
+	case !netip.PrefixFrom(addr, length).Masked().Addr().IsUnspecified():
+		rest := nat.WithPrefix(addr, netip.PrefixFrom(netip.IPv6Unspecified(), length))
+		errs.Add(path+".address", h.Address, "must not have bits in the prefix; use "+rest.String()+", or set a shorter length")
 	}
 }
 

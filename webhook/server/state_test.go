@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/election"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -20,7 +21,7 @@ import (
 func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces int) *Server {
 	t.Helper()
 	s := &Server{log: slog.New(slog.DiscardHandler)}
-	s.targets = healthcheck.New(s.log, func() {})
+	s.targets, s.combined = healthcheck.New(s.log, func() {}), combined.New(combined.Sources{})
 	s.state.Lease = &statelease.Lease{Leases: &leaseClient{leaseServer: leases}, Name: "webhook"}
 	p, err := providerFor(memoryZone(t), func(*view.Config) {})
 	if err != nil {
