@@ -124,6 +124,10 @@ func TestInvalidCombinedTargets(t *testing.T) {
 		`targets.t.hostPart.address: "0.0.0.80": must be the host part`:    hostPart("0.0.0.80", 0),
 		`"::1:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::1:0:0:0:80", 64),
 		`"::2:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::2:0:0:0:80", 0),
+		`targets.t.hostPart.prefix: "v4": must be a target with an IPv6 address`: {
+			"t": {HostPart: &policy.HostPart{Prefix: "v4"}}, "v4": {First: []string{"one", "two"}},
+			"one": {Static: []string{"203.0.113.1"}}, "two": {WANIP: &policy.WANIP{Families: []string{"ipv4"}}},
+		},
 		"<nil>": {"t": {First: []string{"one", "line"}}, "one": {Static: []string{"203.0.113.1"}, Check: check}},
 	} {
 		if got := fmt.Sprint(withCombined("public", all).Validate()); !strings.Contains(got, want) {
@@ -136,5 +140,16 @@ func TestAMemberIsAUsedTarget(t *testing.T) {
 	got := fmt.Sprint(withCombined("public", targets{"t": {First: []string{"site"}}}).UnusedTargets(nil))
 	if strings.Contains(got, "targets.site") || !strings.Contains(got, "targets.line") {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestAReserveThatIsNeverUsedGetsAWarning(t *testing.T) {
+	for want, members := range map[string][]string{
+		`[targets.t.first[0]: "site": has no check, so line never replaces it]`: {"site", "line"},
+		"[]": {"line", "site"},
+	} {
+		if got := fmt.Sprint(withCombined("public", targets{"t": {First: members}}).Doubts()); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }

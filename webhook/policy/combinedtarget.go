@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy/combine"
 	"github.com/spokedns/spokedns/webhook/policy/nat"
@@ -148,6 +150,8 @@ func (t Target) validateCombined(path, name string, targets map[string]Target, e
 			errs.Add(at, member, "must be listed only once")
 		case (t.All != nil || t.HostPart != nil) && targets[member].isHostName():
 			errs.Add(at, member, "must have addresses, and not a host name; use a target with resolve: {target: "+member+"}")
+		case t.HostPart != nil && !mayHaveIPv6(targets, member):
+			errs.Add(at, member, "must be a target with an IPv6 address")
 		}
 	}
 
@@ -208,4 +212,27 @@ func isMember(targets map[string]Target, name string) bool {
 		}
 	}
 	return false
+}
+
+// mayHaveIPv6 reports whether a target can ever have an IPv6 address.
+func mayHaveIPv6(targets map[string]Target, name string) bool {
+	for reached := range Reached(targets, name) {
+		t := targets[reached]
+		isIPv4 := func(value string) bool { return endpoint.SuitableType(value) == endpoint.RecordTypeA }
+		hasOnlyIPv4 := len(t.Static) > 0 && !slices.ContainsFunc(t.Static, func(value string) bool { return !isIPv4(value) }) ||
+			t.WANIP != nil && len(t.WANIP.Families) > 0 && !slices.Contains(t.WANIP.Families, familyIPv6)
+		if _, members := t.Members(); len(members) == 0 && !hasOnlyIPv4 {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfUnusedReserve warns of a member of first that the later ones can never replace. A private address is passed over in a public view.
+func (t Target) warnOfUnusedReserve(path string, targets map[string]Target, errs *setting.Errors) {
+	for i := 0; i < len(t.First)-1; i++ {
+		if m := targets[t.First[i]]; len(m.Static) > 0 && m.Check == nil && !slices.ContainsFunc(m.Static, isPrivate) {
+			errs.Add(fmt.Sprintf("%s.first[%d]", path, i), t.First[i], "has no check, so "+t.First[i+1]+" never replaces it")
+		}
+	}
 }

@@ -43,6 +43,7 @@ func (c Config) Doubts() []error {
 		if _, bad, err := parseAnswer(static); err != nil {
 			errs.Add(fmt.Sprintf("targets.%s.static[%d]", name, bad), static[bad], err.Error())
 		}
+		c.Targets[name].warnOfUnusedReserve("targets."+name, c.Targets, &errs)
 	}
 	return errs
 }

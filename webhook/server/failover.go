@@ -78,7 +78,7 @@ func (s *Server) tryMoveRecords(ctx context.Context, allow func() bool) error {
 			"records", moved.Records)
 	case moved.Records > 0:
 		s.log.InfoContext(ctx, "failover", "records", moved.Records, "took", time.Since(start))
-		message := fmt.Sprintf("%d records were moved to the site's new address", moved.Records)
+		message := fmt.Sprintf("%d records were moved to a target's new address", moved.Records)
 		s.podOutbox.Add(events.Event{Type: corev1.EventTypeNormal, Reason: "FailedOver", Message: message})
 	}
 	s.updatePodEvents() // the next synchronization may end the problem within a second

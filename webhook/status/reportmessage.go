@@ -50,7 +50,8 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 	n := r.nameIn(of.View, host)
 	why := strings.TrimPrefix(n.Why, n.State.Text()+": ")
 	switch {
-	case of.Reason == report.Published && n.State != Published: // the records were written before external-dns has synchronized
+	case of.Reason == report.Published && (n.State != Published || n.Members != ""):
+		// The records can be written before external-dns has synchronized, and so be newer than the reasons.
 		n.State, reasons = Published, []string{valuesOf(n.Records)}
 	case of.Reason == report.Dropped && r.rulesNow.Excludes(v.Name, c, host) == policy.ExcludedByRule:
 		// The state may be that of another object. The text must not depend on whether external-dns has synchronized.

@@ -185,7 +185,7 @@ func (t *Targets) Notes() (notes []string) {
 		}
 		note := fmt.Sprintf("the health check of target %s fails for %s", name, strings.Join(failing, ", "))
 		if len(failing) == len(target.addresses) {
-			note += ": no address responds, so names keep the addresses that they have, unless another target replaces it"
+			note += ": no address responds, so names use another member of first or all, or else keep their addresses"
 		}
 		notes = append(notes, note)
 	}
@@ -207,7 +207,7 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 		for addr, err := range target.group.NeverAnswered() {
 			if !target.warned[addr] {
 				target.warned[addr] = true
-				t.log.WarnContext(ctx, "health check has never succeeded, so its result is ignored and the address stays published. "+
+				t.log.WarnContext(ctx, "health check has never succeeded, so its result changes no record. "+
 					"Check the target's check and the network path", "target", name, "address", addr, "error", err)
 			}
 		}
