@@ -11,7 +11,6 @@ import (
 // The journeys of combined targets check public addresses, so they need a network of their own. They share it, and its servers.
 func TestCombinedTargets(t *testing.T) {
 	t.Parallel()
-	stack.WebhookProgram(t) // in the namespace, the build could not download modules
 	stack.Isolated(t, func(t *testing.T, network stack.IsolatedNetwork) {
 		for name, journey := range map[string]func(*testing.T, stack.IsolatedNetwork){
 			"a correct setup is quiet":                 combinedTargetsAreQuiet,

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -28,6 +29,14 @@ func Isolated(t *testing.T, body func(t *testing.T, network IsolatedNetwork)) {
 	if os.Getenv(isolatedVariable) == t.Name() {
 		body(t, IsolatedNetwork{ip})
 		return
+	}
+
+	// In the namespace, no module can be downloaded.
+	WebhookProgram(t)
+	download := exec.CommandContext(t.Context(), "go", "mod", "download")
+	download.Dir = filepath.Join(Root(), "e2e", "tools", "crds")
+	if err := run(download); err != nil {
+		t.Fatal(err)
 	}
 
 	n, err := ForTest(t).namespace(t.Context(), "isolated")
