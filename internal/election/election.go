@@ -78,12 +78,27 @@ func (e *Election) Run(ctx context.Context) {
 		}
 
 		period := e.config.Times.RetryPeriod
-		if isStandby := err == nil && epoch == 0; isStandby {
+		isStandby := err == nil && epoch == 0
+		if isStandby {
 			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
 		maxJitter := period/5 + time.Nanosecond // 20 %, but never zero, which Jitter does not accept
 		period -= sleep.Jitter(ctx, maxJitter)
-		_ = sleep.For(ctx, e.wait(time.Now(), period))
+		e.pause(ctx, e.wait(time.Now(), period), isStandby)
+	}
+}
+
+// pause waits for the next attempt. A standby replica that leaves a free Lease to others only waits as long as it hesitates.
+func (e *Election) pause(ctx context.Context, longest time.Duration, isStandby bool) {
+	if !isStandby || valueOrZero(e.lease.Spec.HolderIdentity) != "" {
+		_ = sleep.For(ctx, longest)
+		return
+	}
+	const step = 5 * time.Millisecond
+	for end := time.Now().Add(longest); time.Now().Before(end) && !e.available(time.Now()); {
+		if sleep.For(ctx, step) != nil {
+			return
+		}
 	}
 }
 
@@ -115,7 +130,7 @@ func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, e
 	}
 
 	e.storeLease(lease)
-	if !e.available(began) {
+	if !e.available(time.Now()) {
 		return 0, began, nil
 	}
 	epoch, err = e.takeOver(ctx, lease, began)

@@ -37,7 +37,7 @@ func leaseRequestTimeout() time.Duration { return leaseTimes().RenewDeadline / 2
 const (
 	// standbyReadInterval is how often a standby replica reads the zones, so that its backends have cached them when it becomes the leader.
 	standbyReadInterval = 30 * time.Second
-	// candidacyInterval is how often a replica that is not ready checks whether it can take part in the election.
+	// candidacyInterval is the longest time after which a replica that is not ready checks whether it can take part in the election.
 	candidacyInterval = 200 * time.Millisecond
 )
 
@@ -244,11 +244,11 @@ func (s *Server) joinElection(ctx context.Context) (leave func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // running calls are completed before the term ends
 	var all sync.WaitGroup
 	all.Go(func() {
-		for ctx.Err() == nil {
+		for began := time.Now(); ctx.Err() == nil; {
 			if _, err := s.Ready(ctx); err == nil {
 				s.leadership.election.Run(ctx)
 			}
-			listwatch.Wait(ctx, candidacyInterval)
+			listwatch.Wait(ctx, min(time.Millisecond+time.Since(began)/10, candidacyInterval)) // most replicas are ready at once
 		}
 	})
 	all.Go(func() { s.readZonesOnStandby(ctx) })
