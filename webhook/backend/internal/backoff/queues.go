@@ -35,6 +35,9 @@ func (q queues) update(ctx context.Context, failed map[string]*failedUnit, ended
 	for _, f := range failed {
 		counts[f.cause]++
 		failedNow[f.cause] = failedNow[f.cause] || f.failedAt.Equal(now)
+		if ended[f.cause] && q[f.cause] != nil && f.failedAt.Before(now) { // it may have a long delay from its last turn
+			f.retries[f.cause] = Retry{failures: f.retries[f.cause].failures}
+		}
 	}
 	isShort := func(c cause) bool { return c.sampleSize() == 0 || counts[c] < c.sampleSize() }
 	maps.DeleteFunc(q, func(c cause, _ *Retry) bool { return ended[c] || isShort(c) })
