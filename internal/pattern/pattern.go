@@ -44,6 +44,9 @@ func (p Pattern) Match(s string) bool {
 	return strings.HasSuffix(s, p.parts[last])
 }
 
+// End returns the text with which all matches end. isWhole is true if that is the only match.
+func (p Pattern) End() (text string, isWhole bool) { return p.parts[len(p.parts)-1], len(p.parts) == 1 }
+
 // Everything reports whether the pattern matches every text.
 func (p Pattern) Everything() bool {
 	return len(p.parts) == 2 && p.parts[0] == "" && p.parts[1] == ""

@@ -23,6 +23,7 @@ type view struct {
 	zones []string
 	ttl   endpoint.TTL
 	rules []rule
+	index ruleIndex
 
 	prefer    kindOrder
 	addresses addressSet
@@ -75,8 +76,9 @@ func compile(c Config) *Policy {
 		selections:             c.selections(),
 		fingerprint:            c.fingerprint(),
 	}
+	combined := Combined(c.Targets)
 	for name, t := range c.Targets {
-		p.targets[name] = compileTarget(name, t, Combined(c.Targets))
+		p.targets[name] = compileTarget(name, t, combined)
 	}
 
 	for _, v := range c.Views {
@@ -91,6 +93,7 @@ func compile(c Config) *Policy {
 			p.gatewaysInRules = append(p.gatewaysInRules, out.rules[i].gateways...)
 			p.classesInRules = append(p.classesInRules, r.Match.IngressClasses...)
 		}
+		out.index = indexRules(out.rules)
 		const byDefault = " (the default in a public zone; addresses: [public, private] allows it)"
 		switch {
 		case v.HasDefaultAddresses && v.Addresses != nil:

@@ -147,7 +147,7 @@ func (req *requestInView) ruleOutcomes(atLeast certainty, buffer []outcome) []ou
 	}
 	// An object without an address is not published yet if a preceding rule may drop it by the address that it gets.
 	mayBeDroppedLater := false
-	for i := range req.view.rules {
+	for _, i := range req.candidateRules() {
 		rule := &req.view.rules[i]
 		match := req.matchEdited(rule)
 		if match < atLeast {
