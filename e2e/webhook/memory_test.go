@@ -80,3 +80,34 @@ func endlessZone(w dns.ResponseWriter, q *dns.Msg) {
 func header(name string, typ uint16) dns.RR_Header {
 	return dns.RR_Header{Name: name, Rrtype: typ, Class: dns.ClassINET, Ttl: 60}
 }
+
+func TestAPlanLeavesTheWebhookInItsContainerAlive(t *testing.T) {
+	s := stack.ForTest(t)
+	group, err := stack.NewMemoryGroup(s.Dir, "container", stack.WebhookProgram(t), 192<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer group.Remove()
+	const views = "views: [{name: public, zones: [example.org], backend: {memory: {}}}]"
+	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: group.Program, ConfigYAML: views, Args: []string{"--no-kubernetes"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer webhook.Stop()
+
+	for names, want := range map[int]string{2000: "2000 to create", 30_000: "needs more memory than is free in this container"} {
+		var manifests strings.Builder
+		for i := range names {
+			fmt.Fprintf(&manifests, `{"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "app%d"}, `+
+				`"spec": {"rules": [{"host": "app%[1]d.example.org"}]}}`+"\n", i)
+		}
+		plan := exec.CommandContext(t.Context(), group.Program, "plan", "--config="+webhook.ConfigFile, "--file=-", "--timeout=10m")
+		plan.Env, plan.Stdin = append(os.Environ(), "KUBERNETES_SERVICE_HOST=127.0.0.1"), strings.NewReader(manifests.String())
+		if output, err := plan.CombinedOutput(); !strings.Contains(string(output), want) {
+			t.Errorf("%d names: %v, want %q: %.1000s", names, err, want, output)
+		}
+		if err := webhook.Ready(t.Context()); err != nil {
+			t.Errorf("after a plan of %d names: %v", names, err)
+		}
+	}
+}

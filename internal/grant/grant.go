@@ -1,4 +1,4 @@
-// Package grant reads the memory limit of a process.
+// Package grant reads the memory limit of a process, and how much of it is in use.
 package grant
 
 import (
@@ -16,14 +16,24 @@ func Memory() uint64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return uint64(debug.SetMemoryLimit(-1)) // a negative argument only reads the limit
 	}
-	return cgroupLimit(os.DirFS("/"))
+	limit, _ := Container()
+	return limit
 }
 
-// cgroupLimit returns the memory limit of this process's control groups in bytes, or 0 if there is none. Only Linux has control groups.
-func cgroupLimit(root fs.FS) (lowest uint64) {
+// Container returns the memory limit of this process's control groups, and a function that returns how much of it all processes use for
+// memory that the kernel cannot drop. The limit is 0 if there is none.
+func Container() (limit uint64, used func() uint64) {
+	root := os.DirFS("/")
+	limit, group := lowestLimit(root)
+	return limit, func() uint64 { return usage(root, group) }
+}
+
+// lowestLimit returns the memory limit of this process's control groups in bytes, and the directory of the group that has it. The limit is
+// 0 if there is none. Only Linux has control groups.
+func lowestLimit(root fs.FS) (lowest uint64, group string) {
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
-		return 0
+		return 0, ""
 	}
 
 	for line := range strings.Lines(string(groups)) {
@@ -31,11 +41,22 @@ func cgroupLimit(root fs.FS) (lowest uint64) {
 			limit, isLimited := readLimit(root, file)
 			isLowest := lowest == 0 || limit < lowest
 			if isLimited && isLowest {
-				lowest = limit
+				lowest, group = limit, path.Dir(file)
 			}
 		}
 	}
-	return lowest
+	return lowest, group
+}
+
+// usage returns the anonymous and shared memory of a control group and of those below it, in bytes.
+func usage(root fs.FS, group string) uint64 {
+	text, _ := fs.ReadFile(root, path.Join(group, "memory.stat")) // without the file, nothing is known to be used
+	stat := map[string]uint64{}
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		stat[key], _ = strconv.ParseUint(value, 10, 64)
+	}
+	return max(stat["anon"]+stat["shmem"], stat["total_rss"]+stat["total_shmem"]) // of version 2 and version 1
 }
 
 // limitFiles returns the files that can have a memory limit for a line of /proc/self/cgroup.

@@ -30,8 +30,16 @@ func TestCgroupLimit(t *testing.T) {
 		for file, content := range row.files {
 			files[file] = &fstest.MapFile{Data: []byte(content)}
 		}
-		if got := cgroupLimit(files); got != row.want {
+		if got, _ := lowestLimit(files); got != row.want {
 			t.Errorf("%s: %d, want %d", name, got, row.want)
+		}
+	}
+}
+
+func TestUsageOmitsFilesThatTheKernelCanDrop(t *testing.T) {
+	for _, stat := range []string{"anon 700\nfile 5000\nshmem 30\n", "cache 5000\nrss 1\nshmem 2\ntotal_rss 700\ntotal_shmem 30\n"} {
+		if got := usage(fstest.MapFS{"group/memory.stat": {Data: []byte(stat)}}, "group"); got != 730 {
+			t.Errorf("%q: got %d, want 730", stat, got)
 		}
 	}
 }

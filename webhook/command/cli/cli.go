@@ -79,13 +79,22 @@ func Main(stamp string) int {
 
 // run runs a command, or the webhook itself, until ctx ends.
 func run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	switch command, args := cutCommand(args); command {
-	case "":
-		if hasNoTask(version, args) {
-			_, err := fmt.Fprintln(stdout, overview+"\n\nTo run the webhook itself, give it a configuration: see spokedns --help.")
-			return err
-		}
+	switch command, args := cutCommand(args); {
+	case command == "" && hasNoTask(version, args):
+		_, err := fmt.Fprintln(stdout, overview+"\n\nTo run the webhook itself, give it a configuration: see spokedns --help.")
+		return err
+	case command == "":
 		return serve(ctx, version, args, stdout, stderr)
+	case command == "serve-pihole": // only the chart runs it, so the overview omits it
+		return pihole.Run(ctx, args, stdout, stderr)
+	default:
+		return besideWebhook(ctx, command, func() error { return runNamed(ctx, version, command, args, stdin, stdout, stderr) })
+	}
+}
+
+// runNamed runs a command that users call.
+func runNamed(ctx context.Context, version, command string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
+	switch command {
 	case "demo":
 		return demo.Run(ctx, version, args, stdin, stdout, stderr)
 	case "plan":
@@ -102,8 +111,6 @@ func run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return explain.Run(ctx, version, args, stdout, stderr)
 	case "confirm":
 		return confirm.Run(ctx, version, args, stdin, stdout, stderr)
-	case "serve-pihole": // only the chart runs it, so the overview omits it
-		return pihole.Run(ctx, args, stdout, stderr)
 	default:
 		commands := []string{"confirm", "convert", "demo", "doctor", "explain", "list", "plan", "takeover", "help", "version"}
 		return fmt.Errorf("%q is not a command%s", command, spelling.Suggest(command, commands))
