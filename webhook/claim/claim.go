@@ -188,6 +188,8 @@ type Claim struct {
 	UnresolvedRefs bool
 	// Unconfirmed is true if Unknown is only set because a Gateway has not been seen. Gateways can be read, so it probably does not exist.
 	Unconfirmed bool
+	// UID identifies the object in Events. It is "" if it is unknown.
+	UID string
 	// Created is the creation time of the object, or zero if it is unknown.
 	Created time.Time
 	// Unknown is why the class could not be determined, such as "gateway infra/public: forbidden". It is empty if the class is known.

@@ -21,10 +21,10 @@ type viewHost struct{ view, host string }
 func (s *Session) Names(zones map[string]Zones) (map[string][]status.Name, error) {
 	hosts, existed := s.knownHosts(zones)
 	explained := make([][]status.Name, len(hosts))
-	examiner := s.Examiner()
 	err := parallel.InChunks(len(hosts), func(_, from, to int) {
+		explain := s.NameExplainer()
 		for i := from; i < to; i++ {
-			explained[i] = s.ExplainName(hosts[i], examiner)
+			explained[i] = explain(hosts[i])
 		}
 	})
 
@@ -64,11 +64,15 @@ func (s *Session) knownHosts(zones map[string]Zones) ([]string, map[viewHost]boo
 // Examiner returns an examiner of the current objects that knows the flags of external-dns.
 func (s *Session) Examiner() *finding.Examiner { return s.Judge().Examiner(s.ExternalDNS) }
 
-// ExplainName returns the state of a name in each view. A running webhook cannot know some of these states, because external-dns does not
-// report its flags, or what it skips.
-func (s *Session) ExplainName(host string, examiner *finding.Examiner) []status.Name {
-	names := s.Judge().ExplainWith(host, examiner)
-	whySkipped := s.ExternalDNS.InvalidRecords()[host]
+// NameExplainer returns a function with the current state of a name in each view. A running webhook cannot know some of these states,
+// because external-dns does not report its flags, or what it skips.
+func (s *Session) NameExplainer() func(host string) []status.Name {
+	explain, invalid := s.Judge().Explainer(s.Examiner()), s.ExternalDNS.InvalidRecords()
+	return func(host string) []status.Name { return s.withFlagsOfExternalDNS(host, explain(host), invalid[host]) }
+}
+
+// withFlagsOfExternalDNS corrects the states of a name. whySkipped is why external-dns has skipped one of its records, or "".
+func (s *Session) withFlagsOfExternalDNS(host string, names []status.Name, whySkipped string) []status.Name {
 	for i := range names {
 		switch n := &names[i]; {
 		case whySkipped != "":

@@ -22,8 +22,8 @@ const MediaType = "application/external.dns.webhook+json;version=1"
 // Requests arrive in parts while they are still being read, so that 100,000 endpoints are never in memory at the same time. A part in
 // either direction is valid until the next one. An error ends the sequence.
 type Provider interface {
-	// Filter returns the zones of the provider, or an error if they are not known yet.
-	Filter() (*endpoint.DomainFilter, error)
+	// Filter returns the domain filter, or an error if the zones are not known yet. Unless listsZones is set, it may allow all names.
+	Filter(listsZones bool) (*endpoint.DomainFilter, error)
 	// Records returns the result of Encode for all existing records, or an error, but never an incomplete list. With ownersAsLabels, the
 	// owners are labels of the records instead of ownership records, so that external-dns has to read only half as many.
 	Records(ctx context.Context, ownersAsLabels bool) ([]byte, error)

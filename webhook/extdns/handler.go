@@ -32,11 +32,11 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	o.MaxBody = cmp.Or(o.MaxBody, defaultMaxBody)
 	h := &handler{provider: p, options: o, log: log}
 
-	// The whole protocol is served below each of these paths. They only differ in how GET /records lists the records.
+	// The whole protocol is served below each of these paths. Below /labels, the responses to GET cause external-dns less work.
 	r := chi.NewRouter()
 	for path, ownersAsLabels := range map[string]bool{"/": false, "/labels": true} {
 		r.Route(path, func(r chi.Router) {
-			r.Get("/", h.serve(CallNegotiate, h.negotiate))
+			r.Get("/", h.serve(CallNegotiate, func(context.Context, *body) ([]byte, error) { return h.negotiate(!ownersAsLabels) }))
 			r.Get("/records", h.serve(CallRecords, func(ctx context.Context, _ *body) ([]byte, error) { return p.Records(ctx, ownersAsLabels) }))
 			r.Post("/records", h.serve(CallApply, h.apply))
 			r.Post("/adjustendpoints", h.serve(CallAdjust, h.adjust))
@@ -57,8 +57,8 @@ type handler struct {
 // call handles a request. It reads the request's body and returns the response's body. If both results are nil, the status is 204.
 type call func(ctx context.Context, in *body) ([]byte, error)
 
-func (h *handler) negotiate(context.Context, *body) ([]byte, error) {
-	f, err := h.provider.Filter()
+func (h *handler) negotiate(listsZones bool) ([]byte, error) {
+	f, err := h.provider.Filter(listsZones)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ type fake struct {
 	apply   func(context.Context, *plan.Changes) error
 }
 
-func (f *fake) Filter() (*endpoint.DomainFilter, error) {
+func (f *fake) Filter(bool) (*endpoint.DomainFilter, error) {
 	if f.filter == nil {
 		return endpoint.NewDomainFilter([]string{"example.org"}), nil
 	}

@@ -2,12 +2,14 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -28,6 +30,7 @@ type activity struct {
 	mu           sync.Mutex
 	startedAt    time.Time // zero unless external-dns is expected to send requests
 	openRequests int
+	working      int       // the open requests that do not wait for a change
 	last         time.Time // when a request last began or ended
 
 	synchronizations int
@@ -44,6 +47,10 @@ func (a *activity) observe(protocol http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a.begin(r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/records"))
 		defer a.end()
+		if r.Method == http.MethodPost {
+			a.addWorking(1)
+			defer a.addWorking(-1)
+		}
 		protocol.ServeHTTP(w, r)
 	})
 }
@@ -77,6 +84,27 @@ func (a *activity) end() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.openRequests, a.last = a.openRequests-1, time.Now()
+}
+
+func (a *activity) addWorking(requests int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.working += requests
+}
+
+// awaitLull waits a little for the end of a synchronization, from which a survey of all names would take a processor.
+func (a *activity) awaitLull(ctx context.Context) {
+	const betweenRequests, step, longest = 300 * time.Millisecond, 50 * time.Millisecond, 3 * time.Second
+	isBusy := func() bool {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.working > 0 || time.Since(a.last) < betweenRequests
+	}
+	for end := time.Now().Add(longest); isBusy() && time.Now().Before(end); {
+		if sleep.For(ctx, step) != nil {
+			return
+		}
+	}
 }
 
 // lastChange returns when a request last began or ended.

@@ -35,6 +35,7 @@ func (s *Server) writeDNSNames(ctx context.Context, api dnsnames.API) {
 
 	var last surveyInputs
 	for decidedAt := time.Now(); sleep.For(ctx, eventInterval) == nil && s.leadership.mayWrite(); {
+		s.activity.awaitLull(ctx)
 		p := s.Judge()
 		inputs := s.surveyInputsOf(p)
 		// Most states are unknown after a start or a reload, until external-dns has synchronized. The stored ones are probably still true,

@@ -70,6 +70,7 @@ func (s *Server) keepObjectEvents(ctx context.Context) {
 	var progress events.Progress
 	for pause := eventInterval; sleep.For(ctx, pause) == nil; {
 		pause = eventInterval
+		s.activity.awaitLull(ctx)
 		p := s.Judge()
 		if p == nil || !s.leadership.mayWrite() {
 			objects = nil // the other leader creates Events meanwhile

@@ -19,7 +19,9 @@ import (
 type leaderOnly struct{ *Server }
 
 // Filter implements extdns.Provider.
-func (l leaderOnly) Filter() (*endpoint.DomainFilter, error) { return l.Current().Filter() }
+func (l leaderOnly) Filter(listsZones bool) (*endpoint.DomainFilter, error) {
+	return l.Current().Filter(listsZones)
+}
 
 // Labelled returns the records with their owners as labels.
 func (l leaderOnly) Labelled(ctx context.Context) (view.Labelled, error) {

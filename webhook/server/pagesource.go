@@ -60,7 +60,7 @@ func (s pageSource) Health() view.Health {
 
 // Explain implements page.Source. It adds the text of the rules.
 func (s pageSource) Explain(host string) []status.Name {
-	names := s.ExplainWith(host, s.Examiner(nil))
+	names := s.Explainer(s.Examiner(nil))(host)
 	for i := range names {
 		names[i].RuleText = s.file.Rule(names[i].View, names[i].Rule)
 	}

@@ -96,7 +96,7 @@ func (c *cluster) connect(handler func() http.Handler, latency time.Duration) {
 	if c.Installation.Labelled {
 		c.client.base = "/labels"
 	}
-	must(c.client.Filter()) // the first request of external-dns; the client keeps the result
+	must(c.client.Filter(true)) // the first request of external-dns; the client keeps the result
 }
 
 // synchronize is the main loop of external-dns.

@@ -46,7 +46,7 @@ func (c *protocolClient) call(ctx context.Context, method, path string, in, out 
 }
 
 // Filter requests the domain filter once, as external-dns does.
-func (c *protocolClient) Filter() (*endpoint.DomainFilter, error) {
+func (c *protocolClient) Filter(bool) (*endpoint.DomainFilter, error) {
 	if c.filter != nil {
 		return c.filter, nil
 	}

@@ -35,14 +35,12 @@ func (j *Judge) Examiner(flags finding.Flags) *finding.Examiner {
 	return finding.NewExaminer(j.installation, j.Policy(), flags, j.Objects())
 }
 
-// Explain returns the state of a host name in each view that has a zone for it. It only examines the objects that request the name, so
-// it can be called for many names.
+// Explain returns the state of a host name in each view that has a zone for it. It only examines the objects that request the name.
 func (j *Judge) Explain(host string) []Name {
-	return j.ExplainWith(host, finding.NewExaminer(j.installation, j.Policy(), nil, nil))
+	return j.Explainer(finding.NewExaminer(j.installation, j.Policy(), nil, nil))(host)
 }
 
-// ExplainWith is Explain with the result of Examiner.
-func (j *Judge) ExplainWith(host string, examiner *finding.Examiner) []Name {
-	k := &knowledge{j.Knowledge(), examiner}
-	return k.explain(host)
+// Explainer returns Explain for many names at this moment, with the result of Examiner.
+func (j *Judge) Explainer(examiner *finding.Examiner) func(host string) []Name {
+	return (&knowledge{j.Knowledge(), examiner}).explain
 }

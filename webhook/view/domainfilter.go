@@ -7,7 +7,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -32,14 +32,22 @@ func newDomainFilter(lister *zones.Lister, externalDNS *externalDNSProcess) *dom
 }
 
 // handOut returns the filter for external-dns. The request shows that external-dns has just started, and will keep this filter.
-func (f *domainFilter) handOut() *endpoint.DomainFilter {
-	f.externalDNS.restarted(f.configured, f.zones.Identity())
-	return endpoint.NewDomainFilter(f.configured)
+func (f *domainFilter) handOut(listsZones bool) *endpoint.DomainFilter {
+	var included []string
+	// Such a registry has records that the webhook has not listed, and external-dns would delete those outside the zones.
+	if registry := f.zones.Registry; listsZones || registry.IgnoresZones() || registry.Forgets() {
+		included = f.configured
+	}
+	f.externalDNS.restarted(included, f.zones.Identity())
+	return endpoint.NewDomainFilter(included)
 }
 
-// Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
-// later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
-func (p *Provider) Filter() (*endpoint.DomainFilter, error) { return p.filter.handOut(), nil }
+// Filter returns external-dns's domain filter, and never fails. With listsZones, it has the zones of all views, unless zones can be added
+// later. Otherwise it allows all names, because external-dns would compare each record with each zone, and Adjust and Records ignore the
+// names outside the zones anyway.
+func (p *Provider) Filter(listsZones bool) (*endpoint.DomainFilter, error) {
+	return p.filter.handOut(listsZones), nil
+}
 
 // DomainFilterOutdated returns a message with the zones in which external-dns publishes nothing until it is restarted, or "".
 func (p *Provider) DomainFilterOutdated() string { return restartAdvice(p.filter.excludedZones()) }
@@ -64,12 +72,17 @@ func (f *domainFilter) excludedZones() []string {
 			all = append(slices.Clip(all), place.Zone) // Clip protects the array of f.configured
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(zone string) bool { return within(zone, filterAtStart) })
+	return slices.DeleteFunc(slices.Sorted(slices.Values(all)), func(zone string) bool { return within(zone, filterAtStart) })
 }
 
-// within reports whether a name is one of the zones, or below one.
+// within reports whether a name is one of the sorted zones, or below one.
 func within(name string, zones []string) bool {
-	return slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(name, zone) })
+	for rest := name; rest != ""; rest = dnsname.Parent(rest) {
+		if _, isZone := slices.BinarySearch(zones, rest); isZone {
+			return true
+		}
+	}
+	return false
 }
 
 // zonelessProblems returns a problem if no view has found a zone. A single view can have none, like that for private zones in most

@@ -74,7 +74,7 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "later", TXTPrefix: dns.config.TXTPrefix})
 						dns.restartWebhook(t, unlimited)
 					}
-					if _, err := dns.webhook.Filter(); err != nil { // external-dns starts with this call
+					if _, err := dns.webhook.Filter(true); err != nil { // external-dns starts with this call
 						t.Fatal(err)
 					}
 					dns.synchronizeFor(t, 4*time.Second, time.Second)

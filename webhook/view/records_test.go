@@ -221,7 +221,7 @@ func TestCanceledRequestMarksNoZoneUnreadable(t *testing.T) {
 func TestFilterNamesAllZones(t *testing.T) {
 	r := start(t, setup{views: []policy.View{
 		{Name: "a", Zones: []string{"example.org", "example.net"}}, {Name: "b", Zones: []string{"example.org"}}}})
-	f, err := r.Filter()
+	f, err := r.Filter(true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -93,7 +93,9 @@ func (s *Switch) do(ask func(*Provider) error) error {
 }
 
 // Filter calls Filter of the Provider that serves now.
-func (s *Switch) Filter() (*endpoint.DomainFilter, error) { return call(s, (*Provider).Filter) }
+func (s *Switch) Filter(listsZones bool) (*endpoint.DomainFilter, error) {
+	return call(s, func(p *Provider) (*endpoint.DomainFilter, error) { return p.Filter(listsZones) })
+}
 
 // Labelled calls Labelled of the Provider that serves now.
 func (s *Switch) Labelled(ctx context.Context) (Labelled, error) {

@@ -12,7 +12,7 @@ import (
 
 func TestSwitchFailsUntilThereIsAProvider(t *testing.T) {
 	var s view.Switch
-	if _, err := s.Filter(); err == nil {
+	if _, err := s.Filter(true); err == nil {
 		t.Error("Filter succeeds")
 	}
 	if _, err := s.Records(t.Context()); err == nil {

@@ -12,7 +12,7 @@ import (
 
 // InParts has the calls of external-dns in the form in which the webhook serves them. Provider and Switch implement it.
 type InParts interface {
-	Filter() (*endpoint.DomainFilter, error)
+	Filter(listsZones bool) (*endpoint.DomainFilter, error)
 	Labelled(ctx context.Context) (Labelled, error)
 	AdjustParts(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
 	ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error

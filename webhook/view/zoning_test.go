@@ -123,7 +123,7 @@ func TestApplyAsTheFirstRequestUsesFoundZones(t *testing.T) {
 
 func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	r, dynamic := withDynamicZones(t)
-	if f, err := r.Filter(); err != nil || f.IsConfigured() {
+	if f, err := r.Filter(true); err != nil || f.IsConfigured() {
 		t.Errorf("the domain filter is limited to %v: %v", f, err)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/sleep"
@@ -19,6 +20,8 @@ type feed struct {
 	store     *store
 	apiHealth *apiHealth
 	log       *slog.Logger
+
+	kindName atomic.Pointer[string] // as in manifests; nil until an object has been requested
 
 	stop func() // ends run, and waits until it has returned
 }

@@ -65,6 +65,7 @@ func newReader(keep Keep, prefix string) *reader {
 type meta struct {
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
+	UID               string            `json:"uid"`
 	CreationTimestamp time.Time         `json:"creationTimestamp"`
 	DeletionTimestamp time.Time         `json:"deletionTimestamp"`
 	Labels            map[string]string `json:"labels"`
@@ -82,6 +83,7 @@ func (r *reader) baseClaim(kind string, m *meta) *claim.Claim {
 		Ref:           claim.Ref{Kind: kind, Namespace: intern(m.Namespace), Name: m.Name},
 		Labels:        r.keptLabels(m),
 		Annotations:   r.annotations(m),
+		UID:           m.UID,
 		Created:       m.CreationTimestamp,
 		IsTerminating: !m.DeletionTimestamp.IsZero(),
 		IsSolver:      m.Labels[solverLabel] == "true",

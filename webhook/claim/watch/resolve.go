@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -161,7 +162,7 @@ type Object struct {
 	UID        string `json:"uid,omitempty"`
 }
 
-// Object requests the identity of a claiming object from the API server.
+// Object returns the identity of a claiming object. It only asks the API server about the first one of a kind, and about unknown ones.
 func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
 	i := slices.IndexFunc(w.watched, func(r *resource) bool { return r.kind == ref.Kind })
 	if i < 0 {
@@ -170,6 +171,9 @@ func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
 	f := w.feed(w.watched[i].id())
 	if f == nil {
 		return Object{}, fmt.Errorf("%s: the API server does not serve its kind", ref)
+	}
+	if kind, c := f.kindName.Load(), w.store.index.Get(ref); kind != nil && c != nil && c.UID != "" {
+		return Object{APIVersion: path.Join(f.group, f.version), Kind: *kind, Namespace: ref.Namespace, Name: ref.Name, UID: c.UID}, nil
 	}
 	var found struct {
 		Object
@@ -180,6 +184,7 @@ func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
 	if err := w.api.Get(ctx, f.objectPath(f.version, key{ref.Namespace, ref.Name}), &found); err != nil {
 		return Object{}, fmt.Errorf("%s: %w", ref, err)
 	}
+	f.kindName.Store(&found.Kind)
 	return Object{APIVersion: found.APIVersion, Kind: found.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: found.Metadata.UID}, nil
 }
 

@@ -197,9 +197,9 @@ func (s *session) query(ctx context.Context) (*Table, error) {
 	}
 	hosts := slices.AppendSeq(provider.Hosts(), claim.Hosts(objects))
 	slices.Sort(hosts)
-	blocked, examiner := provider.Health().Stopped, s.Examiner()
+	blocked, explain := provider.Health().Stopped, s.NameExplainer()
 	for _, host := range slices.Compact(hosts) {
-		t.Add(host, objects.ByHost(host), s.ExplainName(host, examiner), blocked)
+		t.Add(host, objects.ByHost(host), explain(host), blocked)
 	}
 
 	queries, ctx := errgroup.WithContext(ctx)

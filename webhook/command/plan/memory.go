@@ -13,7 +13,7 @@ func collectLessOften() (restore func()) {
 	if grant.Memory() > 0 || os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	const heapGrowthPercent = 300 // the default is 100
+	const heapGrowthPercent = 200 // the default is 100
 	previous := debug.SetGCPercent(heapGrowthPercent)
 	return func() { debug.SetGCPercent(previous) }
 }

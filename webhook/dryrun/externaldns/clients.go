@@ -45,15 +45,24 @@ func (c clients) RESTConfig() (*rest.Config, error) { return c.cluster, nil }
 
 func (c clients) KubeClient() (kubernetes.Interface, error) {
 	client, err := kubernetes.NewForConfig(c.cluster)
-	return listingClient{client}, err
+	return struct {
+		kubernetes.Interface
+		listing
+	}{Interface: client}, err
 }
 
-// listingClient makes informers begin with a list instead of a stream of events, each of which client-go would parse five times.
-type listingClient struct{ kubernetes.Interface }
+// listing makes the informers of a client begin with a list instead of a stream of events, each of which client-go would parse five times.
+type listing struct{}
 
-func (listingClient) IsWatchListSemanticsUnSupported() bool { return true }
+func (listing) IsWatchListSemanticsUnSupported() bool { return true }
 
-func (c clients) GatewayClient() (gateway.Interface, error) { return gateway.NewForConfig(c.cluster) }
+func (c clients) GatewayClient() (gateway.Interface, error) {
+	client, err := gateway.NewForConfig(c.cluster)
+	return struct {
+		gateway.Interface
+		listing
+	}{Interface: client}, err
+}
 
 func (c clients) IstioClient() (istio.Interface, error) { return source.NewIstioClient(c.cluster) }
 

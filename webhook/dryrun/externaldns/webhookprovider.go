@@ -2,26 +2,23 @@ package externaldns
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
+	"maps"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
-
-	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
 
 // Webhook has the calls of the webhook protocol, like view.Whole.
 type Webhook interface {
-	Filter() (*endpoint.DomainFilter, error)
+	Filter(listsZones bool) (*endpoint.DomainFilter, error)
 	Records(ctx context.Context) ([]*endpoint.Endpoint, error)
 	Adjust(ctx context.Context, found []*endpoint.Endpoint) ([]*endpoint.Endpoint, error)
 	Apply(ctx context.Context, changes *plan.Changes) error
 }
 
-// webhookProvider is a webhook as the provider of external-dns. Everything is converted to JSON and back, as between two processes, so that
-// neither side can modify data of the other.
+// webhookProvider is a webhook as the provider of external-dns. Everything is copied, as between two processes, so that neither side can
+// modify data of the other.
 type webhookProvider struct {
 	ctx     context.Context //nolint:containedctx // external-dns's AdjustEndpoints has none
 	webhook Webhook
@@ -34,52 +31,45 @@ func (p *webhookProvider) Records(ctx context.Context) ([]*endpoint.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	p.listed, err = throughJSON(records)
-	return p.listed, err
+	p.listed = asReceived(records)
+	return p.listed, nil
 }
 
 // AdjustEndpoints implements provider.Provider.
 func (p *webhookProvider) AdjustEndpoints(found []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	sent, err := throughJSON(found)
-	if err != nil {
-		return nil, err
-	}
-	adjusted, err := p.webhook.Adjust(p.ctx, sent)
-	if err != nil {
-		return nil, err
-	}
-	return throughJSON(adjusted)
+	adjusted, err := p.webhook.Adjust(p.ctx, asReceived(found))
+	return asReceived(adjusted), err
 }
 
 // ApplyChanges implements provider.Provider.
 func (p *webhookProvider) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
-	sent := *changes
-	for _, list := range []*[]*endpoint.Endpoint{&sent.Create, &sent.UpdateOld, &sent.UpdateNew, &sent.Delete} {
-		decoded, err := throughJSON(*list)
-		if err != nil {
-			return err
-		}
-		*list = decoded
-	}
-	return p.webhook.Apply(ctx, &sent)
+	return p.webhook.Apply(ctx, &plan.Changes{
+		Create: asReceived(changes.Create), UpdateOld: asReceived(changes.UpdateOld), UpdateNew: asReceived(changes.UpdateNew),
+		Delete: asReceived(changes.Delete),
+	})
 }
 
 // GetDomainFilter implements provider.Provider.
 func (p *webhookProvider) GetDomainFilter() endpoint.DomainFilterInterface {
-	filter, err := p.webhook.Filter()
+	const listsZones = false // as in the chart
+	filter, err := p.webhook.Filter(listsZones)
 	if err != nil {
 		return &endpoint.DomainFilter{} // Records and AdjustEndpoints return the error
 	}
 	return filter
 }
 
-// throughJSON returns what the other side decodes from a message with these endpoints.
-func throughJSON(endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	decoded := make([][]*endpoint.Endpoint, parallel.Chunks(len(endpoints)))
-	errs := make([]error, len(decoded))
-	err := parallel.InChunks(len(endpoints), func(chunk, from, to int) {
-		message, _ := json.Marshal(endpoints[from:to]) // the type has nothing that cannot be encoded
-		errs[chunk] = json.Unmarshal(message, &decoded[chunk])
-	})
-	return slices.Concat(decoded...), errors.Join(append(errs, err)...)
+// asReceived returns what the other side decodes from a message with these endpoints. A message omits empty lists and maps.
+func asReceived(sent []*endpoint.Endpoint) []*endpoint.Endpoint {
+	received := make([]*endpoint.Endpoint, len(sent))
+	for i, e := range sent {
+		received[i] = &endpoint.Endpoint{
+			DNSName: e.DNSName, RecordType: e.RecordType, SetIdentifier: e.SetIdentifier, RecordTTL: e.RecordTTL,
+			Targets: slices.Concat(e.Targets), ProviderSpecific: slices.Concat(e.ProviderSpecific),
+		}
+		if len(e.Labels) > 0 {
+			received[i].Labels = maps.Clone(e.Labels)
+		}
+	}
+	return received
 }

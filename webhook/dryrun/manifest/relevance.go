@@ -20,7 +20,8 @@ func isDNSKind(kind string) bool {
 		if strings.EqualFold(known, kind) {
 			return true
 		}
-		return len(known) >= shortestMisspelt && spelling.Edits(known, kind) == 1
+		hasSimilarLength := max(len(known)-len(kind), len(kind)-len(known)) <= 1 // a shortcut, because this is called for each object
+		return len(known) >= shortestMisspelt && hasSimilarLength && spelling.Edits(known, kind) == 1
 	}
 	return slices.ContainsFunc(knownGroups(), func(g apiGroup) bool { return slices.ContainsFunc(g.kinds, resembles) })
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 )
@@ -141,14 +142,14 @@ func (b *Backend) Zones(ctx context.Context) (before, after []backend.RRset, err
 			return nil, nil, fmt.Errorf("zone %s cannot be read: %w", name, err)
 		}
 	}
+	inChildren := b.keysBelow()
 	for name, z := range b.zones {
 		current, err := z.current.List(ctx, name)
 		if err != nil {
 			return nil, nil, err
 		}
-		inChildren := b.keysBelow(name)
-		before = appendExcept(before, z.original, inChildren)
-		after = appendExcept(after, current, inChildren)
+		before = appendExcept(before, z.original, inChildren[name])
+		after = appendExcept(after, current, inChildren[name])
 	}
 	return before, after, nil
 }
@@ -164,16 +165,21 @@ func appendExcept(all, zone []backend.RRset, inChildren map[backend.Key]bool) []
 	return all
 }
 
-// keysBelow returns the original records of a zone's child zones, which some backends list in the parent, too.
-func (b *Backend) keysBelow(parent string) map[backend.Key]bool {
-	keys := map[backend.Key]bool{}
+// keysBelow returns for each zone the original records of its child zones, which some backends list in the parent, too.
+func (b *Backend) keysBelow() map[string]map[backend.Key]bool {
+	byParent := map[string]map[backend.Key]bool{}
 	for name, z := range b.zones {
-		if name == parent || !backend.InZone(name, parent) {
-			continue
-		}
-		for _, r := range z.original {
-			keys[r.Key] = true
+		for parent := dnsname.Parent(name); parent != ""; parent = dnsname.Parent(parent) {
+			if b.zones[parent] == nil {
+				continue
+			}
+			if byParent[parent] == nil {
+				byParent[parent] = map[backend.Key]bool{}
+			}
+			for _, r := range z.original {
+				byParent[parent][r.Key] = true
+			}
 		}
 	}
-	return keys
+	return byParent
 }

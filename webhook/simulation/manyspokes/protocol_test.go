@@ -72,7 +72,7 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 	return err
 }
 
-func (p *protocol) Filter() (*endpoint.DomainFilter, error) {
+func (p *protocol) Filter(bool) (*endpoint.DomainFilter, error) {
 	return endpoint.NewDomainFilter([]string{zone}), nil
 }
 
