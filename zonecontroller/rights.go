@@ -37,7 +37,7 @@ func clusterRules() []rbacv1.PolicyRule {
 // ownRules apply in the controller's namespace: to the ConfigMaps with the zones' state, and to the Lease.
 func ownRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
-		allow("", []string{"configmaps"}, "get", "create", "update", "delete"),
+		allow("", []string{"configmaps"}, "get", "list", "create", "update", "delete"),
 		allow("coordination.k8s.io", []string{"leases"}, "get", "create", "update"),
 		allow("", []string{"events"}, "create", "patch"), // of the leader election
 	}

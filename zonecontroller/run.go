@@ -23,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/controller"
+	"github.com/spokedns/spokedns/zonecontroller/internal/preload"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/seed"
@@ -132,6 +133,7 @@ func (c *runCommand) setup(ctx context.Context, m manager.Manager, metrics prome
 	if err != nil {
 		return err
 	}
+	configMaps := preload.New(direct, m.GetClient(), c.Namespace)
 	var pool rfc2136.Pool
 	reconciler := controller.New(m.GetClient(), controller.Options{
 		Dial: func(n nameserver.Config) (controller.Server, error) {
@@ -145,7 +147,8 @@ func (c *runCommand) setup(ctx context.Context, m manager.Manager, metrics prome
 			}
 			return controller.Server{Nameserver: s, DNS: s.DNS()}, nil
 		},
-		Ledger: ledger.New(direct, c.Namespace), ConfigMaps: direct, Namespace: c.Namespace, Secrets: m.GetAPIReader(), Log: log,
+		Ledger: ledger.New(configMaps, c.Namespace), ConfigMaps: configMaps, Preload: configMaps.For, Namespace: c.Namespace,
+		Secrets: m.GetAPIReader(), Log: log,
 		Metrics: controller.NewMetrics(metrics), Events: controller.NewEvents(m.GetEventRecorder(programName)),
 		Zones: c.Zones, Writers: c.Writers, Poll: c.Poll, Probe: c.Probe, Call: c.Call,
 	})

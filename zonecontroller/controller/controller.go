@@ -91,6 +91,8 @@ type Options struct {
 	// ConfigMaps is an uncached client that stores checkpoints and the archive in Namespace; nil: nothing is stored.
 	ConfigMaps client.Client
 	Namespace  string
+	// Preload returns the context for a reconciliation of a zone, with which Ledger and ConfigMaps may use one listing. It is optional.
+	Preload func(ctx context.Context, zone types.UID) context.Context
 	// Channel opens a control channel to rotate its key. The default is an rndc client.
 	Channel func(nameserver.RNDC) (Channel, error)
 	Log     *slog.Logger

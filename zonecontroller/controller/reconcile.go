@@ -73,6 +73,9 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, fmt.Errorf("read DNSZone: %w", err)
 	}
 
+	if c.opts.Preload != nil {
+		ctx = c.opts.Preload(ctx, r.zone.UID)
+	}
 	r.state = c.memory.begin(r.zone)
 	if r.state.generation != r.zone.Generation {
 		r.state.generation, r.state.editedAt = r.zone.Generation, r.now

@@ -93,7 +93,7 @@ func decode(zone string, i int, stored []byte) (map[backend.Key]struct{}, error)
 		name, typ, found := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		k := backend.Key{Name: name, Type: typ}
 		isRRset := found && strings.HasSuffix(line, "\n") && checkKey(k) == nil
-		isInPlace := shardOf(k) == i && line > previousLine
+		isInPlace := (i == firstShard || shardOf(k) == i) && line > previousLine
 		if !isRRset || !isInPlace {
 			return nil, fmt.Errorf("line %.100q is no RRset of this part, or not in its place", line)
 		}

@@ -1,8 +1,8 @@
 // Package ledger stores which RRsets of a zone the controller has published, in ConfigMaps in its namespace.
 //
-// The RRsets of a zone are distributed to 16 ConfigMaps by the hash of their name. So one changed record causes a small
-// write, and a thousand changed records at most 16 writes. An RRset is added before it is published, and removed after
-// it was deleted from all servers. So the controller knows all its RRsets, even if it was interrupted in between.
+// A small zone has one ConfigMap. Once that is full, further RRsets are distributed to 16 ConfigMaps by the hash of their name. So one
+// changed record causes a small write, and a thousand changed records at most 17 writes. An RRset is added before it is published, and
+// removed after it was deleted from all servers. So the controller knows all its RRsets, even if it was interrupted in between.
 package ledger
 
 import (
@@ -22,8 +22,12 @@ import (
 )
 
 const (
-	// shards is the maximum number of ConfigMaps of a zone. Stored ledgers depend on it.
-	shards = 16
+	// hashedShards is the number of shards that get RRsets by the hash of their name. Stored ledgers depend on it.
+	hashedShards = 16
+	// firstShard can have any RRset. It gets the first firstShardSize of a zone.
+	firstShard, firstShardSize = hashedShards, 256
+	// shards is the maximum number of ConfigMaps of a zone.
+	shards = hashedShards + 1
 	// parallel is the maximum number of simultaneous requests to the API server, for all zones together.
 	parallel = 8
 )
@@ -105,8 +109,38 @@ func (l *Ledger) Has(uid types.UID, key backend.Key) bool {
 	z := l.readOnly(uid)
 	z.mu.RLock()
 	defer z.mu.RUnlock()
-	_, ok := z.shards[shardOf(key)].keys[key]
-	return ok
+	return len(z.shardsWith(key)) > 0
+}
+
+// shardsWith returns the shards that have an RRset. There are two if two leaders have added it.
+func (z *zone) shardsWith(key backend.Key) (numbers []int) {
+	for _, i := range [...]int{firstShard, shardOf(key)} {
+		if _, has := z.shards[i].keys[key]; has {
+			numbers = append(numbers, i)
+		}
+	}
+	return numbers
+}
+
+// placesOf returns the RRsets by the shards that have them, and those that no shard has.
+func (z *zone) placesOf(keys []backend.Key) (byShard map[int][]backend.Key, unknown []backend.Key) {
+	byShard = map[int][]backend.Key{}
+	for _, k := range keys {
+		numbers := z.shardsWith(k)
+		for _, i := range numbers {
+			byShard[i] = append(byShard[i], k)
+		}
+		if len(numbers) == 0 {
+			unknown = append(unknown, k)
+		}
+	}
+	return byShard, unknown
+}
+
+// hasRoomInFirstShard reports whether the zone is still small with this number of further RRsets.
+func (z *zone) hasRoomInFirstShard(count int) bool {
+	exists := func(s shard) bool { return s.version != "" }
+	return len(z.shards[firstShard].keys)+count <= firstShardSize && !slices.ContainsFunc(z.shards[:hashedShards], exists)
 }
 
 // Keys returns the RRsets in the ledger, sorted by name and type. Before Load, there are none.
@@ -119,7 +153,7 @@ func (l *Ledger) Keys(uid types.UID) []backend.Key {
 		keys = slices.AppendSeq(keys, maps.Keys(s.keys))
 	}
 	slices.SortFunc(keys, compare)
-	return keys
+	return slices.Compact(keys)
 }
 
 func compare(a, b backend.Key) int {
@@ -137,7 +171,8 @@ func (l *Ledger) Add(ctx context.Context, uid types.UID, keys []backend.Key) err
 			return err
 		}
 	}
-	return l.write(ctx, uid, keys, func(i int, s *shard, keys []backend.Key) error {
+	const placesUnknown = true
+	return l.write(ctx, uid, keys, placesUnknown, func(i int, s *shard, keys []backend.Key) error {
 		for try := 1; ; try++ {
 			wanted := with(s.keys, keys)
 			hasAllKeys := len(wanted) == len(s.keys)
@@ -161,7 +196,8 @@ const maxTries = 10
 func (l *Ledger) Strike(ctx context.Context, uid types.UID, keys []backend.Key) error {
 	var mu sync.Mutex
 	var changed []string
-	err := l.write(ctx, uid, keys, func(i int, s *shard, keys []backend.Key) error {
+	const placesUnknown = false
+	err := l.write(ctx, uid, keys, placesUnknown, func(i int, s *shard, keys []backend.Key) error {
 		wanted := without(s.keys, keys)
 		if len(wanted) == len(s.keys) {
 			return nil
@@ -182,9 +218,10 @@ func (l *Ledger) Strike(ctx context.Context, uid types.UID, keys []backend.Key) 
 	return err
 }
 
-// write calls change for each shard that has one of the keys, with its keys. Calls run in parallel.
+// write calls change for each shard that has one of the keys, with its keys. With placesUnknown, the other keys get a shard, too.
+// Calls run in parallel.
 func (l *Ledger) write(
-	ctx context.Context, uid types.UID, keys []backend.Key, change func(i int, s *shard, keys []backend.Key) error,
+	ctx context.Context, uid types.UID, keys []backend.Key, placesUnknown bool, change func(i int, s *shard, keys []backend.Key) error,
 ) error {
 	z := l.zone(uid)
 	z.mu.Lock()
@@ -194,9 +231,15 @@ func (l *Ledger) write(
 			return err
 		}
 	}
-	byShard := map[int][]backend.Key{}
-	for _, k := range keys {
-		byShard[shardOf(k)] = append(byShard[shardOf(k)], k)
+	byShard, unknown := z.placesOf(keys)
+	switch {
+	case !placesUnknown || len(unknown) == 0:
+	case z.hasRoomInFirstShard(len(unknown)):
+		byShard[firstShard] = append(byShard[firstShard], unknown...)
+	default:
+		for _, k := range unknown {
+			byShard[shardOf(k)] = append(byShard[shardOf(k)], k)
+		}
 	}
 	return l.inParallel(slices.Sorted(maps.Keys(byShard)), func(i int) error { return change(i, &z.shards[i], byShard[i]) })
 }
@@ -268,11 +311,11 @@ func allShards() []int {
 	return numbers
 }
 
-// shardOf returns the shard for a key. It is the same for all types of a name.
+// shardOf returns the hashed shard for a key. It is the same for all types of a name.
 func shardOf(k backend.Key) int {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(k.Name))
-	return int(h.Sum32() % shards)
+	return int(h.Sum32() % hashedShards)
 }
 
 func with(keys map[backend.Key]struct{}, more []backend.Key) map[backend.Key]struct{} {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"pgregory.net/rapid"
 
@@ -23,7 +25,7 @@ import (
 
 const uid = types.UID("0b4e5c2e-6a5f-4d5e-9a53-6d2f3f7c1d11")
 
-// shards is the maximum number of ConfigMaps of a zone.
+// shards is the number of ConfigMaps of a zone that is large from the start.
 const shards = 16
 
 func key(line string) backend.Key {
@@ -82,6 +84,44 @@ func TestNextProcessFindsAddedRRsets(t *testing.T) {
 	}
 	if diff := cmp.Diff(keys[:1], loaded(t, c).Keys(uid)); diff != "" {
 		t.Errorf("after all but one were removed (-want +got):\n%s", diff)
+	}
+}
+
+func TestASmallZoneHasOneConfigMapUntilItGrows(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	l, keys := loaded(t, c), hosts(1000)
+	for _, step := range []struct{ keys, configMaps int }{{10, 1}, {256, 1}, {257, 2}, {1000, shards + 1}} {
+		if err := l.Add(t.Context(), uid, keys[:step.keys]); err != nil {
+			t.Fatal(err)
+		}
+		if got := loaded(t, c).Keys(uid); !slices.Equal(got, keys[:step.keys]) || len(c.stored()) != step.configMaps {
+			t.Errorf("%d of %d RRsets are in %d ConfigMaps, want %d", len(got), step.keys, len(c.stored()), step.configMaps)
+		}
+	}
+	if err := l.Strike(t.Context(), uid, keys); err != nil || len(loaded(t, c).Keys(uid)) > 0 {
+		t.Errorf("%d RRsets are left (%v)", len(loaded(t, c).Keys(uid)), err)
+	}
+}
+
+// The first format has no ConfigMap for a small zone.
+func TestASmallLedgerOfTheFirstFormatIsContinued(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	const name = "spokedns-ledger-" + string(uid) + "-8"
+	c.objects["dns/"+name] = &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, ResourceVersion: "1"},
+		BinaryData: map[string][]byte{"rrsets.gz": zip("spokedns ledger 1 " + string(uid) + " 8\nwww.example.org A\n")},
+	}
+	l, www := loaded(t, c), key("www.example.org A")
+	if !l.Has(uid, www) {
+		t.Fatal("the stored RRset is not found")
+	}
+	if err := errors.Join(l.Add(t.Context(), uid, hosts(3)), l.Strike(t.Context(), uid, []backend.Key{www})); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(hosts(3), loaded(t, c).Keys(uid)); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
 	}
 }
 
@@ -164,7 +204,7 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	l := loaded(t, c)
-	if err := l.Add(t.Context(), uid, hosts(100)); err != nil {
+	if err := l.Add(t.Context(), uid, hosts(300)); err != nil {
 		t.Fatal(err)
 	}
 	const part = "spokedns-ledger-" + string(uid) + "-7" // an arbitrary shard
@@ -219,24 +259,24 @@ func TestConcurrentLeadersLoseNoRRsets(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	a, b := loaded(t, c), loaded(t, c)
-	keys := hosts(400)
-	if err := errors.Join(a.Add(t.Context(), uid, keys[:200]), b.Add(t.Context(), uid, keys[200:])); err != nil {
+	keys := hosts(600)
+	if err := errors.Join(a.Add(t.Context(), uid, keys[:300]), b.Add(t.Context(), uid, keys[300:])); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(loaded(t, c).Keys(uid)); n != 400 {
-		t.Errorf("%d of 400 are stored", n)
+	if n := len(loaded(t, c).Keys(uid)); n != 600 {
+		t.Errorf("%d of 600 are stored", n)
 	}
 
 	// Leader a has not read what b has added. So its first attempt removes nothing, and only reads the current content.
-	err := a.Strike(t.Context(), uid, keys[:200])
+	err := a.Strike(t.Context(), uid, keys[:300])
 	var changed *ledger.Changed
 	if !errors.As(err, &changed) || changed.Zone != uid || len(changed.Shards) != shards {
 		t.Fatalf("want all shards reported as changed by the other leader, got %v", err)
 	}
-	if n := len(a.Keys(uid)); n != 400 || len(loaded(t, c).Keys(uid)) != 400 {
+	if n := len(a.Keys(uid)); n != 600 || len(loaded(t, c).Keys(uid)) != 600 {
 		t.Errorf("%d are known after a conflict", n)
 	}
-	if err := a.Strike(t.Context(), uid, keys[:200]); err != nil {
+	if err := a.Strike(t.Context(), uid, keys[:300]); err != nil {
 		t.Errorf("a second call, with the current content: %v", err)
 	}
 }
@@ -245,16 +285,16 @@ func TestDeletedConfigMapsAreCreatedAgain(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	l := loaded(t, c)
-	keys := hosts(100)
-	if err := l.Add(t.Context(), uid, keys[:99]); err != nil {
+	keys := hosts(300)
+	if err := l.Add(t.Context(), uid, keys[:299]); err != nil {
 		t.Fatal(err)
 	}
 	clear(c.objects) // deleted manually
 	if err := l.Add(t.Context(), uid, keys); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(l.Keys(uid)); n != 100 {
-		t.Errorf("%d of 100 are known", n)
+	if n := len(l.Keys(uid)); n != 300 {
+		t.Errorf("%d of 300 are known", n)
 	}
 
 	// Add has created only the ConfigMap of the last key. Strike reports each other one as changed, and creates it at the second attempt.
@@ -279,7 +319,7 @@ func TestConcurrentRequestsAreLimited(t *testing.T) {
 		l := ledger.New(c, "dns")
 		done := make(chan error)
 		for i := range 20 {
-			go func() { done <- l.Add(t.Context(), types.UID(fmt.Sprint(i)), hosts(100)) }()
+			go func() { done <- l.Add(t.Context(), types.UID(fmt.Sprint(i)), hosts(300)) }()
 		}
 		for range 20 {
 			if err := <-done; err != nil {
@@ -301,6 +341,8 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 		c.fault = drawFaults(rt)
 		leaders := []*ledger.Ledger{ledger.New(c, "dns"), ledger.New(c, "dns")}
 		someKeys := rapid.SliceOfN(rapid.SampledFrom(hosts(30)), 1, 6)
+		others := hosts(400)[30:][:rapid.SampledFrom([]int{0, 250, 300}).Draw(rt, "others")] // with 250, the first ConfigMap becomes full
+		_ = leaders[0].Add(t.Context(), uid, others)                                         // the faults apply here, too
 		m := model{t: rt, published: map[backend.Key]bool{}, gone: map[backend.Key]bool{}}
 
 		for range rapid.IntRange(1, 30).Draw(rt, "steps") {
@@ -389,7 +431,7 @@ func (m model) check(stored *ledger.Ledger) {
 func FuzzLoad(f *testing.F) {
 	c := newCluster()
 	l := ledger.New(c, "dns")
-	if err := l.Add(f.Context(), uid, hosts(100)); err != nil {
+	if err := l.Add(f.Context(), uid, hosts(300)); err != nil {
 		f.Fatal(err)
 	}
 	cm := c.objects["dns/spokedns-ledger-"+string(uid)+"-7"]

@@ -47,6 +47,7 @@ own:
   - configmaps
   verbs:
   - get
+  - list
   - create
   - update
   - delete

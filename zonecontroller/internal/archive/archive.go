@@ -1,6 +1,6 @@
 // Package archive keeps the records of other programs after a zone was removed from its last server, so that they come back with the zone.
 //
-// The ConfigMap spokedns-archive lists the copies, because the controller has no permission to list ConfigMaps. Each copy consists of
+// The ConfigMap spokedns-archive lists the copies, so that they are found without a listing of ConfigMaps. Each copy consists of
 // numbered ConfigMaps whose names depend on the content, so that no copy overwrites another.
 package archive
 

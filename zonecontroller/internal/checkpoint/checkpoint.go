@@ -2,7 +2,7 @@
 // UIDs and creation times, and without their statuses.
 //
 // A checkpoint consists of numbered ConfigMaps beside the ledger. Their names depend only on the DNSZone's namespace, name and zoneName,
-// so that they are found without the permission to list ConfigMaps. An index for each zoneName lets DNSZones with other names find them.
+// so that they are found without a listing of ConfigMaps. An index for each zoneName lets DNSZones with other names find them.
 package checkpoint
 
 import (
