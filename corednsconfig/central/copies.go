@@ -13,8 +13,10 @@ import (
 )
 
 // copies returns the keys and values that copy the records of the base domains and the common parents, and the keys of existing copies
-// whose record is gone.
-func (l Landscape) copies(ctx context.Context, kv clientv3.KV) (wanted map[string]string, obsolete []string, err error) {
+// whose record is gone. It reads all keys, and also passes them to visit.
+func (l Landscape) copies(
+	ctx context.Context, kv clientv3.KV, visit func(key string, stored []byte),
+) (wanted map[string]string, obsolete []string, err error) {
 	nameAt, hasCopies := map[string]string{}, map[string]bool{} // by directory
 	for _, name := range slices.Concat(l.Zones, l.commonParents()) {
 		nameAt[l.keyPath(name)+"/"] = name
@@ -24,6 +26,7 @@ func (l Landscape) copies(ctx context.Context, kv clientv3.KV) (wanted map[strin
 	wanted = map[string]string{}
 	var existing []string
 	err = forEachKey(ctx, kv, l.Path+"/", func(key string, stored []byte) {
+		visit(key, stored)
 		dir, id := path.Split(key)
 		switch name := nameAt[dir]; {
 		case id == "$": // a placeholder is no record

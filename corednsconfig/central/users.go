@@ -56,6 +56,8 @@ type applier struct {
 	clientv3.Auth
 	ctx     context.Context
 	changed []string
+	// known has the existing users and roles, as "user NAME". An attempt to add one would make etcd hash a password, and write to its log.
+	known map[string]bool
 }
 
 func (a *applier) record(format string, args ...any) {
@@ -75,6 +77,18 @@ func (a *applier) applyLandscape(l Landscape, passwords map[string]string) error
 		return err
 	}
 
+	users, err := a.UserList(a.ctx)
+	if err != nil {
+		return fmt.Errorf("list users: %w", err)
+	}
+	a.known = map[string]bool{}
+	for _, name := range users.Users {
+		a.known["user "+name] = true
+	}
+	for _, name := range existing.Roles {
+		a.known["role "+name] = true
+	}
+
 	setPasswords := passwords != nil
 	for _, role := range roles {
 		if err := a.applyRole(role); err != nil {
@@ -90,10 +104,11 @@ func (a *applier) applyLandscape(l Landscape, passwords map[string]string) error
 // prune deletes the users and roles of clusters that are no longer in the landscape. It runs first, so that permissions
 // are revoked even if a later step fails.
 func (a *applier) prune(l Landscape, roles []Role) error {
-	return a.deleteUsersAndRoles(func(name string) bool {
-		return strings.HasPrefix(name, l.clusterRolePrefix()) &&
-			!slices.ContainsFunc(roles, func(r Role) bool { return r.Name == name })
-	})
+	isNeeded := map[string]bool{}
+	for _, r := range roles {
+		isNeeded[r.Name] = true
+	}
+	return a.deleteUsersAndRoles(func(name string) bool { return strings.HasPrefix(name, l.clusterRolePrefix()) && !isNeeded[name] })
 }
 
 func (a *applier) deleteUsersAndRoles(obsolete func(name string) bool) error {
@@ -266,6 +281,9 @@ func (a *applier) replaceUser(name, password string) error {
 
 // create calls add, and reports whether it created the object. alreadyExists is the error of add if the object exists.
 func (a *applier) create(object string, alreadyExists error, add func() error) (bool, error) {
+	if a.known[object] {
+		return false, nil
+	}
 	err := add()
 	if isError(err, alreadyExists) {
 		return false, nil

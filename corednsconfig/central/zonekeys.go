@@ -18,11 +18,24 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 		return nil, fmt.Errorf("central: %w", err)
 	}
 
-	keys, obsolete, err := l.copies(ctx, kv)
+	own, hasNameServers := l.Keys(), map[string]bool{}
+	for _, zone := range l.allZones() {
+		hasNameServers[l.keyPath(zone)+nameServerPrefix] = true
+	}
+	isStored := map[string]bool{}
+	var formerServers []string
+	keys, obsolete, err := l.copies(ctx, kv, func(key string, stored []byte) {
+		if value, isOwn := own[key]; isOwn {
+			isStored[key] = value == string(stored)
+		} else if hasNameServers[strings.TrimRight(key, "0123456789")] {
+			formerServers = append(formerServers, key)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(keys, l.Keys())
+	maps.Copy(keys, own)
+	maps.DeleteFunc(keys, func(key, _ string) bool { return isStored[key] })
 
 	var changed []string
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
@@ -38,25 +51,7 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 		}
 	}
 
-	for _, zone := range l.allZones() {
-		dir := l.keyPath(zone) + nameServerPrefix
-		existing, err := kv.Get(ctx, dir, clientv3.WithPrefix(), clientv3.WithKeysOnly())
-		if err != nil {
-			return changed, fmt.Errorf("central: read %s: %w", dir, err)
-		}
-		for _, pair := range existing.Kvs {
-			key := string(pair.Key)
-			if _, wanted := keys[key]; wanted {
-				continue
-			}
-			isNumberedServer := strings.Trim(key[len(dir):], "0123456789") == ""
-			if isNumberedServer {
-				obsolete = append(obsolete, key)
-			}
-		}
-	}
-
-	for _, key := range obsolete {
+	for _, key := range slices.Concat(obsolete, formerServers) {
 		if _, err := kv.Delete(ctx, key); err != nil {
 			return changed, fmt.Errorf("central: delete %s: %w", key, err)
 		}

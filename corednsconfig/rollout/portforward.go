@@ -121,8 +121,16 @@ func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn https
 		}
 		return nil, nil, fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(string(message)))
 	}
-	conn, err = spdy.NewClientConnection(byteStream{body})
+	conn, err = spdy.NewClientConnection(byteStream{quietCloser{body}})
 	return conn, body, err
+}
+
+// quietCloser reports no error when it is closed twice. The SPDY library would keep the connection's memory for a second to deliver it.
+type quietCloser struct{ io.ReadWriteCloser }
+
+func (c quietCloser) Close() error {
+	_ = c.ReadWriteCloser.Close()
+	return nil
 }
 
 // openStreams opens the two streams of a port: one for errors, and one for data.

@@ -163,7 +163,7 @@ func (c *Center) StartController(flags ...string) {
 		"--source=Kubeconfig,OpenMCP", "--central-config", c.Path("central.yaml"), "--central-ca", c.Path("ca"),
 	}
 	cmd := exec.Command(c.program, append(args, flags...)...)
-	cmd.Env = append(os.Environ(), "GOGC=100", "GOMEMLIMIT=384MiB") // about as with the chart's memory limit
+	cmd.Env = append(os.Environ(), "GOGC=100", "GOMEMLIMIT=358MiB") // as with the chart's memory limit
 	var err error
 	c.Controller, err = c.Stack.Start(c.Context(), "corednsconfig", stack.AnswersOK(http.DefaultClient, c.ControllerURL+"/readyz"), cmd)
 	c.Must(err)
