@@ -49,8 +49,10 @@ func (b *bench) startCluster(ctx context.Context, permissions ...rbacv1.PolicyRu
 	c := &cluster{addresses: map[int]string{}, values: values{config: classConfig, sources: []string{"ingress"}}}
 	c.firstAddress = func(k int) string { return hostAddress(k, firstGeneration) }
 	var err error
-	if c.webhook, err = stack.Program(ctx, "webhook"); err != nil {
-		return nil, err
+	if c.webhook = b.webhook; c.webhook == "" {
+		if c.webhook, err = stack.Program(ctx, "webhook"); err != nil {
+			return nil, err
+		}
 	}
 	if c.api, err = b.stack.APIServer(ctx, stack.APIServerConfig{}); err != nil {
 		return nil, err

@@ -126,9 +126,8 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	}
 
 	flags := []string{"--source=ingress", "--policy=sync", "--txt-owner-id=bench", "--txt-prefix=_owner-%{record_type}."}
-	const success, changesFound = 0, 2 // exit statuses
-	var configFile string              // of the last webhook; the plan runs after it, with the same configuration
-	var withStart samples              // external-dns's times, plus the start of its webhook
+	var configFile string // of the last webhook; the plan runs after it, with the same configuration
+	var withStart samples // external-dns's times, plus the start of its webhook
 	runExternalDNS := func(ctx context.Context) (time.Duration, error) {
 		// Each run has its own webhook, which would delay the response to a second run until something changes.
 		start := time.Now()
@@ -144,7 +143,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 			"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
 			fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
 		}, flags...)
-		took, err := runProgram(exec.CommandContext(ctx, program, args...), success)
+		took, err := runProgram(exec.CommandContext(ctx, program, args...), noChanges)
 		configFile = webhook.ConfigFile
 		withStart = append(withStart, time.Since(start))
 		return took, err
@@ -167,11 +166,14 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	return r, nil
 }
 
-// runProgram runs a program that must exit with this status.
-func runProgram(cmd *exec.Cmd, status int) (time.Duration, error) {
+// The exit statuses of a plan.
+const noChanges, changesFound = 0, 2
+
+// runProgram runs a program that must exit with one of these statuses.
+func runProgram(cmd *exec.Cmd, statuses ...int) (time.Duration, error) {
 	start := time.Now()
 	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != status {
+	if cmd.ProcessState == nil || !slices.Contains(statuses, cmd.ProcessState.ExitCode()) {
 		const tailBytes = 1000
 		tail := out[max(0, len(out)-tailBytes):]
 		return 0, fmt.Errorf("%s: %w\n%s", cmd.Path, err, tail)

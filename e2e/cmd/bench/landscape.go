@@ -68,5 +68,7 @@ func (l landscapeResult) row(clusters int) row {
 	}}
 	r.targetWithin(40*time.Second, timeCell("one more joins", samples{l.OneMoreJoins})) // discovery alone varies by 10 s
 	r.addTarget(l.Cores <= 0.3, fmt.Sprintf("%.3f", l.Cores), "≤ 0.3 cores")
+	const chartLimit = 512 << 20
+	r.addTarget(l.ControllerMemory <= chartLimit, fmt.Sprintf("%d MB", l.ControllerMemory/1e6), "corednsconfig ≤ the chart's memory limit")
 	return r
 }

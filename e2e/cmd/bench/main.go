@@ -37,14 +37,16 @@ const usualNames, usualLarge = 10_000, 100_000
 
 // bench is one run of the program.
 type bench struct {
-	nameCount int          // names in most rows; each has an address and an ownership record
-	large     int          // names in the rows about large zones
-	repeats   int          // of work that takes less than about ten seconds
-	full      bool         // external-dns's providers list the large zones, too, which takes minutes
-	isQuick   bool         // the run only tests the benchmark
-	stack     *stack.Stack // servers of the current subject
-	groups    []*cgroup    // of the webhooks of the current subject
-	parts     int          // number of names that partName has returned
+	nameCount int                  // names in most rows; each has an address and an ownership record
+	large     int                  // names in the rows about large zones
+	repeats   int                  // of work that takes less than about ten seconds
+	full      bool                 // external-dns's providers list the large zones, too, which takes minutes
+	isQuick   bool                 // the run only tests the benchmark
+	shapes    []string             // of the subject shapes; nil: all
+	webhook   string               // the program that is measured; "": that of this checkout
+	stack     *stack.Stack         // servers of the current subject
+	groups    []*stack.MemoryGroup // of the webhooks of the current subject
+	parts     int                  // number of names that partName has returned
 	progress  io.Writer
 }
 
@@ -66,6 +68,7 @@ func headlines() []subject {
 
 func subjects() []subject {
 	return append(headlines(), []subject{
+		{"shapes", (*bench).allShapes},
 		{"endtoend", (*bench).endToEnd},
 		{"ownnames", (*bench).ownNames},
 		{"sharing", (*bench).sharing},
@@ -93,6 +96,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	fs.IntVar(&b.repeats, "repeats", 7, "how often work is repeated that takes less than about ten seconds")
 	fs.BoolVar(&b.full, "full", false, "let external-dns's own providers list the large zones, too, which takes minutes")
 	only := fs.String("only", "", "comma-separated subjects to measure instead of the headlines, or all: "+strings.Join(subjectNames(), ", "))
+	fs.Func("shape", "measure only this shape of the subject shapes; can be repeated", func(name string) error {
+		if !slices.ContainsFunc(shapes(), func(s shape) bool { return s.name == name }) {
+			return errors.New("must be the name of a shape, such as zones or views")
+		}
+		b.shapes = append(b.shapes, name)
+		return nil
+	})
+	fs.StringVar(&b.webhook, "webhook", "", "measure this program instead of the checkout's, and leave the manual unchanged")
 	fs.BoolVar(&b.isQuick, "quick", false, "measure a tenth of everything once, to test the benchmark")
 	if err := fs.Parse(args); err != nil {
 		return err
@@ -137,7 +148,7 @@ func (b *bench) report(ctx context.Context, dir string, s subject, stdout io.Wri
 	if b.isQuick {
 		return nil // the targets do not apply to single samples
 	}
-	if b.nameCount == usualNames && b.large == usualLarge {
+	if b.nameCount == usualNames && b.large == usualLarge && b.webhook == "" {
 		err = updatePages(stack.Root(), r.lines())
 	}
 	return errors.Join(err, r.missedTargets())
@@ -150,11 +161,13 @@ func (b *bench) measureSubject(ctx context.Context, dir string, s subject) ([]ro
 	if err := os.Mkdir(subjectDir, 0o700); err != nil {
 		return nil, err
 	}
+	outer := b.stack // a subject can consist of others
+	defer func() { b.stack = outer }()
 	b.stack = stack.New(subjectDir)
 	rows, err := s.measure(b, ctx)
 	b.stack.Close()
 	for _, group := range b.groups {
-		group.remove()
+		group.Remove()
 	}
 	b.groups = nil
 	return rows, err

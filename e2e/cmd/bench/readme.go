@@ -42,9 +42,22 @@ func (b *bench) readme(ctx context.Context) ([]row, error) {
 	}
 	tuned, err := b.measurePeer(ctx, c, 0, func(nameServer string) (samples, error) {
 		return c.newNames(ctx, nameServer, b.latencySamples())
-	}, "--txt-cache-interval=1h")
+	}, peerFlags()...)
+	if err != nil {
+		return nil, err
+	}
 	added.peers = []cell{timeCell("default", byDefault), timeCell("tuned", tuned)}
-	return []row{added, first}, err
+
+	var firstOfPeer samples
+	for range b.repeats {
+		took, err := b.measurePeer(ctx, c, 0, nil, peerFlags()...)
+		if err != nil {
+			return nil, err
+		}
+		firstOfPeer = append(firstOfPeer, took...)
+	}
+	first.peers = []cell{timeCell("tuned, with its start", firstOfPeer)}
+	return []row{added, first}, nil
 }
 
 // values are the rules of the webhook for all Ingresses.
@@ -84,7 +97,8 @@ func readmeValues() (values, error) {
 	return values{config: config, sources: []string{"ingress", "service"}, firewall: targets["firewall"].Static[0]}, nil
 }
 
-// measurePeer lets external-dns alone publish all Ingresses, and then calls measure. An interval of 0 is the one that spokedns has.
+// measurePeer lets external-dns alone publish all Ingresses, and then calls measure. Without measure, it returns the time from
+// its start until then. An interval of 0 is the one that spokedns has.
 func (b *bench) measurePeer(
 	ctx context.Context, c *cluster, interval time.Duration, measure func(nameServer string) (samples, error), flags ...string,
 ) (samples, error) {
@@ -96,9 +110,10 @@ func (b *bench) measurePeer(
 	if c.values.firewall != "" {
 		flags = append(flags, "--ingress-class="+ingressClass, "--default-targets="+c.values.firewall, "--force-default-targets")
 	}
+	start := time.Now()
 	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
 		Name: b.partName("external-dns-peer"), Kubeconfig: c.externalDNSKubeconfig, Sources: c.values.sources, Interval: interval,
-		Provider: stack.RFC2136Provider(&stack.Server{Addr: server.Addr, Key: benchKey()}, appsZone), ExtraArgs: flags,
+		Provider: peerProvider(server.Addr, appsZone), ExtraArgs: flags,
 	})
 	if err != nil {
 		return nil, err
@@ -106,6 +121,9 @@ func (b *bench) measurePeer(
 	defer dns.Stop()
 	if err := c.awaitSample(ctx, server.Addr); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
+	}
+	if measure == nil {
+		return samples{time.Since(start)}, nil
 	}
 	times, err := measure(server.Addr)
 	b.logf("  %s", timeCell(dns.Name, times))

@@ -33,9 +33,9 @@ func (n *newNames) measure(ctx context.Context, c *cluster, in *installation, co
 	return nil
 }
 
-// cpuRatio returns the webhook's CPU time, divided by that of external-dns.
-func (n *newNames) cpuRatio() float64 {
-	return n.cpu[webhookContainer].Seconds() / n.cpu[externalDNSContainer].Seconds()
+// cpuPerName returns the webhook's CPU time for a new name.
+func (n *newNames) cpuPerName(label string) cell {
+	return timeCell(label, samples{n.cpu[webhookContainer] / time.Duration(len(n.times))})
 }
 
 // version is a program of the webhook, with its results.
@@ -58,11 +58,11 @@ func (b *bench) turnOf(c *cluster, name string, v *version, names int) contender
 		if err := sleep.For(ctx, untilFirstEvents); err != nil {
 			return 0, err
 		}
-		return in.firstSync, v.added.measure(ctx, c, in, names)
+		return in.start + in.firstSync, v.added.measure(ctx, c, in, names)
 	}}
 }
 
-// synchronizations measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records,
+// synchronizations measures how long it takes to publish all Ingresses in an empty zone, from the start of external-dns,
 // and then a new one. The last release takes turns with this checkout, which tells a regression from a slow machine.
 func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns int) (first, added row, err error) {
 	first.work = fmt.Sprintf("first sync, %d names", names)
@@ -85,17 +85,20 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns i
 		return first, added, err
 	}
 
-	first.limits = []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}
-	first.ours = []cell{timeCell("", timings["spokedns"]), timeCell("plus external-dns's start", ours.starts)}
-	first.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
+	first.limits = []cell{
+		timeCell("external-dns's start", ours.starts), timeCell("plus its own part", timings["external-dns"]),
+		timeCell("plus a plain DNS update", timings["raw"]),
+	}
+	first.ours = []cell{timeCell("", timings["spokedns"])}
+	first.reason = "Both programs encode and decode each record, and BIND checks that it is new."
 	first.compareWithLastRelease(timings[lastRelease], sumOf(first.limits))
 
 	added.limits, added.ours = []cell{timeCell("external-dns's own part", ownPart)}, []cell{timeCell("", ours.added.times)}
 	added.reason = "The webhook decides all names again in each sync."
 	added.compareWithLastRelease(last.added.times, added.limits[0])
-	added.notes = append(added.notes, fmt.Sprintf("%s needs %.2f × external-dns's CPU time", lastRelease, last.added.cpuRatio()))
-	cpu, maxCPU := ours.added.cpuRatio(), 1.2*last.added.cpuRatio()
-	added.addTarget(cpu <= maxCPU, fmt.Sprintf("%.2f ×", cpu), "≤ %.2f × external-dns's CPU time", maxCPU)
+	cpu, lastCPU := ours.added.cpuPerName("CPU time"), last.added.cpuPerName("the CPU time of "+lastRelease)
+	added.notes = append(added.notes, cpu.String(), lastCPU.String())
+	added.targetMaxRatio(1.2, lastCPU, cpu)
 	return first, added, nil
 }
 
