@@ -19,6 +19,8 @@ const (
 	LabelZone = "dns.spokedns.io/ledger-of"
 	// dataKey is the key with the RRsets in a ConfigMap.
 	dataKey = "rrsets.gz"
+	// formatKey is an annotation of all ConfigMaps that were written with regard to the first shard.
+	formatKey = "dns.spokedns.io/ledger-format"
 )
 
 // name returns the name of the ConfigMap for shard i, which stores a part of the zone's RRsets.
@@ -55,7 +57,7 @@ func (l *Ledger) read(ctx context.Context, zone types.UID, i int) (shard, error)
 	if err != nil {
 		return shard{}, l.failed("read", zone, i, fmt.Errorf("%s is not what was written: %w", dataKey, err))
 	}
-	return shard{cm.ResourceVersion, keys}, nil
+	return shard{version: cm.ResourceVersion, keys: keys, ignoresFirstShard: cm.Annotations[formatKey] == ""}, nil
 }
 
 // errConflict means that another program has changed or deleted the ConfigMap since it was read.
@@ -70,7 +72,7 @@ func (l *Ledger) put(ctx context.Context, zone types.UID, i int, s *shard, keys 
 	}
 	cm := l.object(zone, i)
 	cm.BinaryData = map[string][]byte{dataKey: stored}
-	cm.ResourceVersion = s.version
+	cm.ResourceVersion, cm.Annotations = s.version, map[string]string{formatKey: "2"}
 
 	var conflict bool
 	if s.version == "" {
@@ -82,7 +84,7 @@ func (l *Ledger) put(ctx context.Context, zone types.UID, i int, s *shard, keys 
 	}
 	switch {
 	case err == nil:
-		*s = shard{cm.ResourceVersion, keys}
+		*s = shard{version: cm.ResourceVersion, keys: keys}
 		return nil
 	case !conflict:
 		return l.failed("write", zone, i, err)

@@ -54,6 +54,8 @@ type zone struct {
 type shard struct {
 	version string // resourceVersion; "" if the ConfigMap does not exist
 	keys    map[backend.Key]struct{}
+
+	ignoresFirstShard bool // it was written in format 1, which has only the hashed shards
 }
 
 // New returns a ledger in ConfigMaps of a namespace. The client must not have a cache, which could return old versions
@@ -97,6 +99,11 @@ func (l *Ledger) load(ctx context.Context, uid types.UID, z *zone) error {
 		read[i], err = l.read(ctx, uid, i)
 		return err
 	})
+	// After a rollback, format 1 has taken over the records, and has struck none from the first shard. Another program may own them now.
+	isFormat1 := func(s shard) bool { return s.ignoresFirstShard }
+	if err == nil && read[firstShard].version != "" && slices.ContainsFunc(read[:hashedShards], isFormat1) {
+		read[firstShard], err = shard{}, l.remove(ctx, uid, firstShard)
+	}
 	if err == nil {
 		z.shards = read
 		z.loaded = true

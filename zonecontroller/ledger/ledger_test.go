@@ -108,11 +108,7 @@ func TestASmallZoneHasOneConfigMapUntilItGrows(t *testing.T) {
 func TestASmallLedgerOfTheFirstFormatIsContinued(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
-	const name = "spokedns-ledger-" + string(uid) + "-8"
-	c.objects["dns/"+name] = &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, ResourceVersion: "1"},
-		BinaryData: map[string][]byte{"rrsets.gz": zip("spokedns ledger 1 " + string(uid) + " 8\nwww.example.org A\n")},
-	}
+	writeInFirstFormat(c)
 	l, www := loaded(t, c), key("www.example.org A")
 	if !l.Has(uid, www) {
 		t.Fatal("the stored RRset is not found")
@@ -122,6 +118,33 @@ func TestASmallLedgerOfTheFirstFormatIsContinued(t *testing.T) {
 	}
 	if diff := cmp.Diff(hosts(3), loaded(t, c).Keys(uid)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestAfterARollbackOnlyWhatTheEarlierReleaseHasTakenOverIsOurs(t *testing.T) {
+	t.Parallel()
+	c, www := newCluster(), key("www.example.org A")
+	if err := loaded(t, c).Add(t.Context(), uid, []backend.Key{www, key("deleted.example.org A")}); err != nil {
+		t.Fatal(err)
+	}
+	writeInFirstFormat(c)
+	l, mail := loaded(t, c), key("www.example.org MX") // it is in the same ConfigMap, which is written in the current format again
+	if err := l.Add(t.Context(), uid, []backend.Key{mail}); err != nil {
+		t.Fatal(err)
+	}
+	for _, ours := range [][]backend.Key{l.Keys(uid), loaded(t, c).Keys(uid)} {
+		if !slices.Equal(ours, []backend.Key{www, mail}) {
+			t.Errorf("got %v", ours)
+		}
+	}
+}
+
+// writeInFirstFormat stores that the address of www.example.org is ours.
+func writeInFirstFormat(c *cluster) {
+	const name = "spokedns-ledger-" + string(uid) + "-8"
+	c.objects["dns/"+name] = &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, ResourceVersion: "1"},
+		BinaryData: map[string][]byte{"rrsets.gz": zip("spokedns ledger 1 " + string(uid) + " 8\nwww.example.org A\n")},
 	}
 }
 
