@@ -20,7 +20,7 @@ func besideWebhook(ctx context.Context, name string, command func() error) error
 	go func() {
 		if isFull := program.AsGuest(ctx); isFull {
 			result <- fmt.Errorf("%s has stopped, because it needs more memory than is free in this container. Run it on your computer, "+
-				"with --config=FILE --like=deployment/NAME, or raise the chart's webhook.resources.limits.memory", name)
+				"with --config=FILE --like=deployment/NAME -n NAMESPACE, or raise the memory limit: see docs/performance.md", name)
 		}
 	}()
 	return <-result
