@@ -230,7 +230,7 @@ func mayHaveIPv6(targets map[string]Target, name string) bool {
 
 // warnOfUnusedReserve warns of a member of first that the later ones can never replace. A private address is passed over in a public view.
 func (t Target) warnOfUnusedReserve(path string, targets map[string]Target, errs *setting.Errors) {
-	for i := 0; i < len(t.First)-1; i++ {
+	for i := range len(t.First) - 1 {
 		if m := targets[t.First[i]]; len(m.Static) > 0 && m.Check == nil && !slices.ContainsFunc(m.Static, isPrivate) {
 			errs.Add(fmt.Sprintf("%s.first[%d]", path, i), t.First[i], "has no check, so "+t.First[i+1]+" never replaces it")
 		}
