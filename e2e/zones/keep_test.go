@@ -1,7 +1,9 @@
 package zones
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -179,8 +181,17 @@ func TestRestoredBackup(t *testing.T) {
 	s.create(zone, www)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.addUnmanaged(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
-	s.rndc(a, "sync", "-clean")
-	backup := snapshotOf(t, a)
+	var backup map[string][]byte
+	s.must(stack.Eventually(s.ctx, stack.Patience, func(context.Context) error { // BIND can write the file after it has responded
+		s.rndc(a, "sync", "-clean")
+		backup = snapshotOf(t, a)
+		for name, content := range backup {
+			if !strings.HasSuffix(name, ".jnl") && bytes.Contains(content, []byte("dhcp")) {
+				return nil
+			}
+		}
+		return errors.New("no zone file has the record")
+	}))
 	s.nsupdate(a, "zone "+s.zone, "update delete dhcp."+s.zone)
 	s.delete(www)
 	s.awaitAnswer("www."+s.zone, "A", nil, a, b)

@@ -42,6 +42,7 @@ func TestLedgerOnAnAPIServer(t *testing.T) {
 	}
 	t.Run("keys are added and removed", func(t *testing.T) { testLifecycle(t, c) })
 	t.Run("two leaders lose no keys", func(t *testing.T) { testTwoLeaders(t, c) })
+	t.Run("a former leader removes no keys", func(t *testing.T) { testSuccessor(t, c) })
 	t.Run("a corrupt ConfigMap is reported", func(t *testing.T) { testCorruption(t, c) })
 	t.Run("speed", func(t *testing.T) { logSpeed(t, c) })
 }
@@ -116,7 +117,14 @@ func testTwoLeaders(t *testing.T, c client.Client) {
 	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 400)) {
 		t.Errorf("%d of 400 keys are found", len(got))
 	}
+}
 
+// testSuccessor lets a former leader remove keys from ConfigMaps that its successor has changed.
+func testSuccessor(t *testing.T, c client.Client) {
+	const zone = types.UID("6a1c7b5e-0000-4000-8000-000000000004")
+	if err := ledger.New(c, namespace).Add(t.Context(), zone, hosts(0, 400)); err != nil {
+		t.Fatal(err)
+	}
 	old, successor := ledger.New(c, namespace), ledger.New(c, namespace)
 	if err := errors.Join(old.Load(t.Context(), zone), successor.Add(t.Context(), zone, hosts(400, 500))); err != nil {
 		t.Fatal(err)
