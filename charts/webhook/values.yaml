@@ -9,7 +9,7 @@ global:
   imagePullSecrets: []
 
 # DNS zones to publish into, such as [example.org]. The values zones, backend, customIP, excludeIngressClasses, hosts and ttl are the
-# short form of a config with one view (docs/install.md).
+# short form of a config with one view (docs/short-form.md).
 zones: []
 
 # The DNS service with its settings (docs/backends.md), such as route53: {}. The setting secretName names the Secret with the credential
