@@ -40,15 +40,15 @@ func (f *File) restrictPublicViews() {
 	}
 }
 
-// leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. A view asks for them if it
-// rewrites all names to a fixed address, except those of some ingress classes, as the short form does with customIP.
+// leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The short form asks for them
+// with a fixed customIP, whose excluded ingress classes keep their addresses.
 func (f *File) leavesAddressesOpen(v View) bool {
 	exemptsClass := func(r policy.Rule) bool { return r.Action == policy.Keep && len(r.Match.IngressClasses) > 0 }
 	if !slices.ContainsFunc(v.Rules, exemptsClass) {
 		return v.Addresses == nil
 	}
 	last := v.Rules[len(v.Rules)-1]
-	rewritesAllOthers := last.Match.MatchesEverything() && len(f.Targets[last.Target].Static) > 0
+	rewritesAllOthers := last.Match.MatchesEverything() && last.Target == classicTarget && len(f.Targets[last.Target].Static) > 0
 	return v.Addresses == nil && !rewritesAllOthers
 }
 

@@ -47,10 +47,12 @@ func TestPublicZonesGetNoPrivateAddress(t *testing.T) {
 		gandi:                                    never,
 		gandi + ", addresses: [public, private]": always,
 		gandi + byClass + "]":                    never,
-		gandi + byClass + ", {action: rewrite, target: site}]":     never,
-		gandi + byClass + ", {action: rewrite, target: firewall}]": always,
+		gandi + byClass + ", {action: rewrite, target: site}]":      never,
+		gandi + byClass + ", {action: rewrite, target: firewall}]":  never,
+		gandi + byClass + ", {action: rewrite, target: custom-ip}]": always,
 	} {
-		const targets = "targets: {firewall: {static: [203.0.113.10]}, site: {wanIP: {}}}\nkubernetes: {enabled: true}\n"
+		const targets = "targets: {firewall: {static: [203.0.113.10]}, custom-ip: {static: [203.0.113.10]}, site: {wanIP: {}}}\n" +
+			"kubernetes: {enabled: true}\n"
 		f, err := config.Decode("config", []byte(targets+"views: [{zones: [example.org], "+view+"}]"), backendkind.All())
 		if err != nil {
 			t.Fatalf("%s: %v", view, err)
