@@ -52,6 +52,26 @@ func TestAZoneThatMovesIsNeverMissing(t *testing.T) {
 	}
 }
 
+func TestAZoneMovesAlthoughAReconciliationComesBetweenBothEdits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, numbered(1)...)
+		w.start(forwarding("a", "a.example", "moved.example"), forwarding("b", "b.example"))
+		time.Sleep(20 * time.Minute)
+
+		w.change("a", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("a", "a.example").Spec })
+		w.restart() // a new controller reconciles at once
+		time.Sleep(100 * time.Millisecond)
+		w.change("b", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("b", "b.example", "moved.example").Spec })
+		for step := range 60 {
+			time.Sleep(10 * time.Second)
+			if !strings.Contains(w.contents(), "moved.example") {
+				t.Fatalf("after %d steps, the cluster has %s", step, w.contents())
+			}
+		}
+		w.wantStates("b", "c000=Ready")
+	})
+}
+
 func TestAMovingZoneGoesIfNobodySpecifiesIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(1)...)
