@@ -65,6 +65,19 @@ func TestFormsOfTheGlobalPullSecrets(t *testing.T) {
 	}
 }
 
+// The standard restricted, which the API server enforces in other tests, allows a writable root file system.
+func TestAllContainersHaveAReadOnlyRootFileSystem(t *testing.T) {
+	everyCase(t, func(t *testing.T, _, dir, values string) {
+		for name, pod := range podTemplates(render(t, dir, values)) {
+			for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+				if s := c.SecurityContext; s == nil || s.ReadOnlyRootFilesystem == nil || !*s.ReadOnlyRootFilesystem {
+					t.Errorf("%s: container %s can write its root file system", name, c.Name)
+				}
+			}
+		}
+	})
+}
+
 func TestPodsStayOutOfAMesh(t *testing.T) {
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		for name, pod := range podTemplates(render(t, dir, values)) {
