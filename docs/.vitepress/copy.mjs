@@ -1,5 +1,6 @@
 // Copies the manual from the checkout to the directory in which VitePress builds it: node docs/.vitepress/copy.mjs DIRECTORY
 // A link to a file or folder that is not a page, such as an example, gets a page below files/ that shows the content.
+// The pages for contributors stay in the checkout, so a link to one of them becomes its path.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, relative } from 'node:path'
@@ -9,7 +10,8 @@ const maxShownFiles = 30 // the page of a larger folder only lists the names
 
 const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { encoding: 'utf8' })
   .split('\0').filter(existsSync)
-const pages = files.filter((file) => /^(docs\/.+|charts\/[^/]+\/[^/]+|[^/]+)\.md$/.test(file))
+const isForContributors = (file) => /^(CONTRIBUTING\.md$|docs\/(design|contributing)\/)/.test(file)
+const pages = files.filter((file) => /^(docs\/.+|charts\/[^/]+\/[^/]+|[^/]+)\.md$/.test(file) && !isForContributors(file))
 const isImage = (file) => /\.(png|svg)$/.test(file)
 const onSite = (page) => (page === 'README.md' ? 'index.md' : page)
 
@@ -52,10 +54,16 @@ function siteLink(page, link) {
   return filePage ? relative(dirname(page), filePage) : link
 }
 
+// siteText returns the Markdown of a link on the site.
+function siteText(page, text, link) {
+  const path = join(dirname(page), link.split('#')[0])
+  return isForContributors(path) && files.includes(path) ? `${text} (\`${path}\` in the checkout)` : `[${text}](${siteLink(page, link)})`
+}
+
 // Code blocks match, too, so that their text is skipped. A link with a colon leads to another site.
-const codeOrLink = /^ *```[^]*?^ *```$|\]\(([^):\s]+)\)/gm
+const codeOrLink = /^ *```[^]*?^ *```$|\[((?:[^[\]]|\[\])*)\]\(([^):\s]+)\)/gm
 for (const page of pages) {
-  write(onSite(page), readFileSync(page, 'utf8').replace(codeOrLink, (code, link) => (link ? `](${siteLink(page, link)})` : code)))
+  write(onSite(page), readFileSync(page, 'utf8').replace(codeOrLink, (code, text, link) => (link ? siteText(page, text, link) : code)))
 }
 for (const file of files.filter((file) => file.startsWith('docs/.vitepress/') || (file.startsWith('docs/') && isImage(file)))) {
   cpSync(file, join(target, file))
