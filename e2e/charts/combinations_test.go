@@ -224,7 +224,7 @@ func expectPermissionsForSources(r release, webhook *corev1.Pod) {
 // For GitOps, a release must always render the same, and have no rollback hooks. For OpenShift, the documented values must remove fixed
 // user IDs and allow its DNS. The three examples together have all charts.
 func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
-	page := readFile(t, stack.Root(), "docs", "install.md")
+	page := readFile(t, stack.Root(), "docs", "platforms.md")
 	documentedValues := submatches("(?s)## OpenShift.*?```yaml(.*?)```", page)[0]
 	openShift := valuesFile(t, documentedValues)
 	dir := chartDir(t, "spokedns")

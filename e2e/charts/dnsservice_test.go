@@ -251,7 +251,8 @@ func (s server) acceptsPlatformValues(t *testing.T) {
 		{plainVersion, "NodePort UDP 30053 TCP 30053"},
 		{plainVersion, "LoadBalancer UDP internal"},
 	}
-	blocks := manual.Blocks(readFile(t, stack.Root(), "docs", "load-balancers.md"))
+	loadBalancers, _, _ := strings.Cut(readFile(t, stack.Root(), "docs", "platforms.md"), "\n## Registries\n")
+	blocks := manual.Blocks(loadBalancers)
 	if len(blocks) != len(expected) {
 		t.Fatalf("the page has %d blocks, want %d", len(blocks), len(expected))
 	}

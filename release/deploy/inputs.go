@@ -102,6 +102,6 @@ func (c cluster) announceMissing(ctx context.Context, to io.Writer, objects cont
 			fmt.Fprintf(to, "Create %s in namespace %s now, because %s.\n", name, c.namespace, reason)
 		}
 	}
-	announce(objects.inputsOfUser(values), "the pods cannot start without it (docs/credentials.md)")
+	announce(objects.inputsOfUser(values), "the pods cannot start without it (docs/install.md#credentials)")
 	announce(objects.updateURLsOfUser(), "ipcontroller reads an update URL from its key url (docs/wan-ip.md)")
 }

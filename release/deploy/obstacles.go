@@ -31,7 +31,7 @@ func (p plan) obstacle(pod corev1.Pod, missing []string) string {
 	}
 	for _, input := range inputsOf(pod.Spec) {
 		if slices.Contains(missing, input) {
-			return fmt.Sprintf("%s does not exist in namespace %s. Create it, and deploy again (docs/credentials.md)", input, p.namespace)
+			return fmt.Sprintf("%s does not exist in namespace %s. Create it, and deploy again (docs/install.md#credentials)", input, p.namespace)
 		}
 	}
 	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {

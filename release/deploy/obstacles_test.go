@@ -122,7 +122,7 @@ func TestMissingSecretsOfUpdateURLsAreAnnounced(t *testing.T) {
 
 	var got strings.Builder
 	r.announceMissing(t.Context(), &got, objects, r.values)
-	const want = "Create secret/tsig in namespace dns now, because the pods cannot start without it (docs/credentials.md).\n" +
+	const want = "Create secret/tsig in namespace dns now, because the pods cannot start without it (docs/install.md#credentials).\n" +
 		"Create secret/ntfy in namespace dns now, because ipcontroller reads an update URL from its key url (docs/wan-ip.md).\n"
 	if got.String() != want {
 		t.Errorf("got %s", &got)
