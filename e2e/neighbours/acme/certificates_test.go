@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	certificatesPage = "docs/developers/certificates.md"
+	certificatesPage = "docs/developers/publish.md"
 
 	publicName   = "shop.example.org" // the host of the page's Ingress
 	internalName = "admin.example.org"
