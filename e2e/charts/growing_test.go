@@ -22,7 +22,7 @@ func TestShortFormTakesRulesAndSettings(t *testing.T) {
 			host, class)
 	}
 	const admin, app, home, shop = "admin 10.1.0.5", "app.dev 203.0.113.10", "home 203.0.113.10", "shop 203.0.113.10"
-	page := strings.Join(strings.Fields(readFile(t, stack.Root(), "docs", "short-form.md")), " ")
+	page := strings.Join(strings.Fields(readFile(t, stack.Root(), "docs", "policy.md")), " ")
 	for addition, want := range map[string][]string{
 		"":                  {admin, app, home, shop},
 		"addresses: public": {app, home, shop},
