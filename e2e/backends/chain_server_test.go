@@ -19,7 +19,7 @@ import (
 
 // These tests chain to the real external-dns, which serves its rfc2136 provider for BIND as a webhook. That provider writes without
 // prerequisites and does not read all records back exactly, so it cannot pass the conformance suite. The tests cover what must work, and
-// docs/backends/chain.md lists the limits.
+// docs/reference/limits.md lists the limits.
 
 // chained is a chain backend and the DNS server behind its peer.
 type chained struct {
@@ -228,7 +228,7 @@ func (c *chained) unmanagedRecords() {
 	c.bind.verify(c.T, []backend.RRset{theirs, other, mail})
 }
 
-// The provider's limits must match docs/backends/chain.md, and must not affect other records.
+// The provider's limits must match docs/reference/limits.md, and must not affect other records.
 func (c *chained) providerLimits() {
 	const zone = "weak.example"
 	allTypes := openChain(c.T, chain.Config{URL: stack.WebhookServerURL}) // unlike c, it also accepts MX

@@ -119,6 +119,8 @@ func features(all []backendLimits) string {
 		switch l.kind {
 		case "memory":
 			return l.kind
+		case "chain":
+			return "[chain](backends/services.md)"
 		case "file": // the chart turns its backend coredns into this one
 			return "[file](backends/file.md), [coredns](backends/coredns.md)"
 		}

@@ -57,7 +57,7 @@ func (in *instance) rejectRemainingProviderFlags(kind string) {
 	flagsOfProvider := "^" + regexp.QuoteMeta(in.cloud()) + "-|^zone-id-filter$|^ETCD_TLS_"
 	for _, flag := range in.flagsMatching(flagsOfProvider) {
 		if !slices.Contains(in.flagsMatching(unneededFlags), flag) {
-			in.problem("Backend %s has no setting for %s. See docs/backends/%[1]s.md for what it does instead.", kind, spelled(flag))
+			in.problem("Backend %s has no setting for %s. See its page in docs/backends.md for what it does instead.", kind, spelled(flag))
 			delete(in.flags, flag)
 		}
 	}
