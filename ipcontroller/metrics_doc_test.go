@@ -18,8 +18,7 @@ import (
 
 const (
 	metricsPage = "../docs/metrics.md"
-	esddnsPage  = "../docs/migrate/esddns.md"
-	hubPage     = "../docs/migrate/hub-dns-operator.md"
+	migratePage = "../docs/migrate/other-programs.md"
 )
 
 // docs/metrics.md lists every metric with its labels and its type, and no others.
@@ -57,10 +56,10 @@ func TestDocumentedMetrics(t *testing.T) {
 	}
 }
 
-// docs/migrate/esddns.md has a line for every metric of ESDDNS. Every metric of spokedns that is named there, or in alerts, exists with the
-// labels that are used.
+// docs/migrate/other-programs.md has a line for every metric of ESDDNS. Every metric of spokedns that is named there, or in alerts, exists
+// with the labels that are used.
 func TestMetricsOfESDDNS(t *testing.T) {
-	section := metricsdoc.Section(t, esddnsPage, "## Metrics")
+	section := metricsdoc.Section(t, migratePage, "### Metrics of ESDDNS")
 	for _, name := range []string{
 		"dns_updates_total{domain,record_type}", "dns_update_failures_total{domain,record_type,error_type}",
 		"dns_update_duration_seconds{domain}",
@@ -72,7 +71,7 @@ func TestMetricsOfESDDNS(t *testing.T) {
 	} {
 		tableRow := regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`") // first or second name in the first column
 		if !tableRow.MatchString(section) {
-			t.Errorf("docs/migrate/esddns.md has no line for %s", name)
+			t.Errorf("docs/migrate/other-programs.md has no line for %s", name)
 		}
 	}
 	checkMentionedMetricsExist(t)
@@ -90,8 +89,8 @@ func checkMentionedMetricsExist(t *testing.T) {
 	}
 	text := metricsdoc.Section(t, metricsPage, "## The webhook") +
 		metricsdoc.Section(t, metricsPage, "## The ipcontroller") +
-		metricsdoc.Section(t, esddnsPage, "## Metrics") +
-		metricsdoc.Section(t, hubPage, "## Metrics")
+		metricsdoc.Section(t, migratePage, "### Metrics of ESDDNS") +
+		metricsdoc.Section(t, migratePage, "### Metrics of the operator")
 
 	metricPattern := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`) // spokedns_zones, or spokedns_zones{view,state="waiting"}
 	labelPattern := regexp.MustCompile(`(\w+)(?:=~?"[^"]*")?(?:,|$)`)     // one item in the braces: view, state="waiting" or state=~"a|b"

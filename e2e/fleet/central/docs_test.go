@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-var update = flag.Bool("update", false, "write the generated part of docs/migrate/k8s-gateway.md")
+var update = flag.Bool("update", false, "write the generated part of testdata/k8s-gateway.md")
 
 func page() string {
 	return filepath.Join(stack.Root(), "docs", "landscape", "central-without-helm.md")
@@ -39,12 +39,12 @@ func documented(t *testing.T, kind string) string {
 	return block
 }
 
-// The comparison with k8s_gateway in docs/migrate/k8s-gateway.md is generated from the rows that TestAnswersMatchK8sGateway checks.
+// The comparison with k8s_gateway in testdata/k8s-gateway.md is generated from the rows that TestAnswersMatchK8sGateway checks.
 func TestDocumentedRows(t *testing.T) {
 	generated := tableOfDifferences() + "\n" + tableOfEqualAnswers()
 
-	moving := filepath.Join(stack.Root(), "docs", "migrate", "k8s-gateway.md")
-	text, err := os.ReadFile(moving)
+	comparison := filepath.Join("testdata", "k8s-gateway.md")
+	text, err := os.ReadFile(comparison)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestDocumentedRows(t *testing.T) {
 		t.Fatal("the page has no place for the rows")
 	}
 	if *update {
-		if err := os.WriteFile(moving, []byte(before+first+generated+last+after), 0o600); err != nil {
+		if err := os.WriteFile(comparison, []byte(before+first+generated+last+after), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	} else if diff := cmp.Diff(written, generated); diff != "" {

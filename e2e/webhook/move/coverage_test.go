@@ -28,7 +28,7 @@ func intendedDifferences() map[string]string {
 }
 
 func TestTheManualHasTheIntendedDifferences(t *testing.T) {
-	path := filepath.Join(stack.Root(), "docs", "guides", "two-releases.md")
+	path := filepath.Join(stack.Root(), "docs", "migrate", "external-dns.md")
 	manual := string(must(os.ReadFile(path))(t))
 	_, table, _ := strings.Cut(manual, "| situation | external-dns | spokedns |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
@@ -42,7 +42,7 @@ func TestTheManualHasTheIntendedDifferences(t *testing.T) {
 		delete(undocumented, situation)
 	}
 	if len(undocumented) > 0 {
-		t.Errorf("docs/guides/two-releases.md lacks %v", undocumented)
+		t.Errorf("docs/migrate/external-dns.md lacks %v", undocumented)
 	}
 }
 

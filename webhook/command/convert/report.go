@@ -25,7 +25,7 @@ func (c *conversion) report(to io.Writer) {
 	for _, note := range c.notes {
 		fmt.Fprintln(to, "note:", plaintext.Line(note))
 	}
-	fmt.Fprint(to, "\nWith the values in my-values.yaml, continue in a checkout of spokedns (docs/guides/two-releases.md):\n")
+	fmt.Fprint(to, "\nWith the values in my-values.yaml, continue in a checkout of spokedns (docs/migrate/external-dns.md):\n")
 	for i, s := range append(c.preparations, c.steps()...) {
 		fmt.Fprintf(to, "\n%d. %s\n", i+1, plaintext.Line(s.text))
 		for _, command := range s.commands {
