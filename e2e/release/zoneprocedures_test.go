@@ -12,9 +12,9 @@ import (
 
 const (
 	ownServersPage    = "docs/zones/own-servers.md"
-	zoneImportPage    = "docs/zones/import.md"
+	zoneImportPage    = "docs/zones/records.md"
 	zoneBackupPage    = "docs/zones/backup.md"
-	zoneUninstallPage = "docs/zones/delete.md"
+	zoneUninstallPage = "docs/zones/changes.md"
 	nameserverPage    = "charts/nameserver/README.md"
 	recordAddress     = "10.5.0.1"
 	primaryPod        = "bind-nameserver-0"

@@ -17,7 +17,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/edgetest"
 )
 
-const updateKeysPage = "docs/zones/update-keys.md"
+const updateKeysPage = "docs/zones/own-servers.md"
 
 func must(t *testing.T, err error) {
 	t.Helper()

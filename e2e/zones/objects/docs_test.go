@@ -106,14 +106,16 @@ func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 }
 
 func TestReasonsAreDocumented(t *testing.T) {
-	page := read(t, "docs", "zones", "status.md")
+	// The other sections have reasons of the same names.
+	_, page, _ := strings.Cut(read(t, "docs", "reference", "states.md"), "\n## DNSRecord\n")
+	page, _, _ = strings.Cut(page, "\n## DNSForwarding\n")
 	reasons := regexp.MustCompile(`(?m)^\s+Reason\w+\s+= "(\w+)"`)
 	found := 0
 	for _, source := range [][]string{{"zonecontroller", "api", "v1alpha1", "conditions.go"}, {"zonecontroller", "controller", "reasons.go"}} {
 		for _, m := range reasons.FindAllStringSubmatch(read(t, source...), -1) {
 			found++
 			if !strings.Contains(page, "`"+m[1]+"`") {
-				t.Errorf("docs/zones/status.md does not say what %s is", m[1])
+				t.Errorf("docs/reference/states.md does not say what %s is", m[1])
 			}
 		}
 	}
