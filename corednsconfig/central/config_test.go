@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	page     = "../../docs/landscape/central-without-helm.md"
-	lintPage = "../../docs/landscape/lint-etcd.md"
+	page     = "../../docs/central-dns.md"
+	lintPage = "../../docs/reference/states.md"
 )
 
 // TestDocumentation checks that the example's Corefile is that of the file on the page, and that the pages have every

@@ -17,8 +17,7 @@ const (
 	landscapePage            = "docs/landscape.md"
 	forwardingPage           = "docs/landscape/forwarding.md"
 	landscapeClustersPage    = "docs/landscape/joining.md"
-	landscapePermissionsPage = "docs/landscape/permissions.md"
-	rolloutsPage             = "docs/landscape/rollouts.md"
+	landscapePermissionsPage = "docs/landscape/external-dns.md"
 	forwarding               = "dnsforwarding/landscape"
 	tokenSecret              = "secret/spokedns-corednsconfig-token"
 )
@@ -161,7 +160,7 @@ func (l *landscapeTest) retries() {
 		}
 		return nil
 	})
-	l.runDocumented(rolloutsPage, `(kubectl annotate dnsforwarding .*)`)
+	l.runDocumented(forwardingPage, `(kubectl annotate dnsforwarding .*)`)
 	l.awaitState("Ready")
 	l.expectContains(l.corefile(), release.AddedZone)
 }
