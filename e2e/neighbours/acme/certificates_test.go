@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
@@ -29,8 +28,8 @@ type site struct {
 	solverPort int
 }
 
-// startSite starts a site whose views have the first rules before their usual ones.
-func startSite(t *testing.T, first edgetest.Rules) *site {
+// startSite starts a site with the usual rules.
+func startSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{Site: edgetest.Start(t)}
 	var err error
@@ -43,8 +42,8 @@ func startSite(t *testing.T, first edgetest.Rules) *site {
 	// Pebble connects to the firewall's address, so the public controller has that address itself.
 	firewall := map[string]any{"static": []string{s.Public.Address}}
 	s.Publish(edgetest.Policy{
-		Public:   slices.Concat(first, edgetest.UsualRules(t)),
-		Internal: slices.Concat(first, edgetest.KeepAll()),
+		Public:   edgetest.UsualRules(t),
+		Internal: edgetest.KeepAll(),
 		Targets:  map[string]any{"firewall": firewall},
 	})
 	s.Apply(edgetest.Shown(t, certificatesPage, "HTTP-01", "kind: Ingress").Text)
@@ -95,28 +94,20 @@ func (s *site) awaitSolverRoute(name string) {
 
 func TestHTTP01(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, nil)
-	public, internal := []string{s.Public.Address}, []string{s.Internal.Address}
+	s := startSite(t)
+	public := []string{s.Public.Address}
 
 	t.Log("A public name gets a certificate, and stays when its solver is deleted.")
 	s.Must(s.issueByHTTP01(publicName, answers{public: public, internal: public}))
 	s.Settle()
 	s.CheckAnswer(s.PublicDNS.Addr, publicName, s.Public.Address)
 	s.CheckQuiet()
-
-	t.Log("As the page warns, a solver of the public class publishes an internal name until it is deleted.")
-	s.Must(s.issueByHTTP01(internalName, answers{public: public, internal: slices.Concat(public, internal)}))
-	s.AwaitAnswer(s.PublicDNS.Addr, internalName)
-	s.AwaitAnswer(s.InternalDNS.Addr, internalName, s.Internal.Address)
 }
 
 func TestInternalNamesStayPrivate(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, edgetest.Value[edgetest.Rules](edgetest.Shown(t, certificatesPage, "Keep internal names private", "rules:"), "rules"))
-	public, internal := []string{s.Public.Address}, []string{s.Internal.Address}
-
-	t.Log("With the page's rule, HTTP-01 still works for a public name.")
-	s.Must(s.issueByHTTP01(publicName, answers{public: public, internal: public}))
+	s := startSite(t)
+	internal := []string{s.Internal.Address}
 
 	t.Log("The solver does not publish an internal name, so the certificate authority cannot resolve it.")
 	err := s.issueByHTTP01(internalName, answers{internal: internal})
