@@ -72,10 +72,10 @@ coredns:
 service:
   # Type of the Service for port 53.
   type: LoadBalancer
-  # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). It also applies to etcd.
+  # Whether a cloud's load balancer is internal, or public on the Internet (docs/platforms.md). It also applies to etcd.
   # Default: internal, but an existing load balancer stays as it is.
   scope: ""
-  # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
+  # The cloud whose defaults the load balancer gets, which make it internal (docs/platforms.md). With other, the chart has no
   # defaults and no checks. Default: detected when the load balancer is created.
   platform: ""
   # Protocols of port 53: [UDP] or [UDP, TCP]. Default: both, unless the platform only supports one.
@@ -182,7 +182,7 @@ check:
   enabled: true
 
 setup:
-  # Run "corednsconfig central-setup" (docs/landscape/central-without-helm.md) in a Job after installations and upgrades, and in a
+  # Run "corednsconfig central-setup" (docs/central-dns.md#run-it-without-helm) in a Job after installations and upgrades, and in a
   # Deployment whenever etcd has lost its data. Otherwise, run it yourself.
   enabled: true
   image:

@@ -60,7 +60,7 @@ local:
   # The rollout.loadGate of your DNSForwardings. Off removes the permission to create the pods that test a new configuration.
   loadGate: Auto
   # Create a ValidatingAdmissionPolicy that keeps corednsconfig from gaining further permissions through the pods that it creates
-  # (docs/landscape/permissions.md).
+  # (docs/landscape/external-dns.md#grant-permissions).
   admissionPolicy: true
   # Permissions to install external-dns in this cluster, as printed by "corednsconfig rights --forwarding=FILE --chart-values".
   # Their namespaces must exist.
@@ -82,7 +82,7 @@ annotation: dns.openmcp.cloud/base-domain
 # Interval between listings of the clusters.
 discover: 10s
 
-# Interval between full checks of an unchanged cluster (docs/landscape/rollouts.md).
+# Interval between full checks of an unchanged cluster (docs/landscape/forwarding.md#how-a-change-is-rolled-out).
 resync: 30m
 
 # Number of clusters that are configured at the same time.

@@ -92,10 +92,10 @@ storage:
 service:
   # Type of the Service for port 53.
   type: LoadBalancer
-  # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). Default: internal for a new load
+  # Whether a cloud's load balancer is internal, or public on the Internet (docs/platforms.md). Default: internal for a new load
   # balancer of internalDNS, and otherwise that of the cloud or of platform.
   scope: ""
-  # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
+  # The cloud whose defaults the load balancer gets, which make it internal (docs/platforms.md). With other, the chart has no
   # defaults and no checks. Default: detected when the load balancer is created.
   platform: ""
   # Protocols of port 53: [UDP] or [UDP, TCP]. Default: both, unless the platform only supports one.

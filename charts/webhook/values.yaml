@@ -9,11 +9,11 @@ global:
   imagePullSecrets: []
 
 # DNS zones to publish into, such as [example.org]. The values zones, backend, customIP, excludeIngressClasses, hosts and ttl are the
-# short form of a config with one view (docs/short-form.md).
+# short form of a config with one view (docs/policy.md#the-short-form).
 zones: []
 
 # The DNS service with its settings (docs/backends.md), such as route53: {}. The setting secretName names the Secret with the credential
-# (docs/credentials.md). cloudflare: {secretName: NAME} runs external-dns's provider, and coredns: {} a name server, in the pod.
+# (docs/install.md#credentials). cloudflare: {secretName: NAME} runs external-dns's provider, and coredns: {} a name server, in the pod.
 backend: {}
 
 # What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
@@ -83,10 +83,10 @@ coredns:
   service:
     # Type of the Service for port 53.
     type: LoadBalancer
-    # Whether a cloud's load balancer is internal, or public on the Internet (docs/load-balancers.md). Default: internal, but an existing
+    # Whether a cloud's load balancer is internal, or public on the Internet (docs/platforms.md). Default: internal, but an existing
     # load balancer stays as it is.
     scope: ""
-    # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
+    # The cloud whose defaults the load balancer gets, which make it internal (docs/platforms.md). With other, the chart has no
     # defaults and no checks. Default: detected when the load balancer is created.
     platform: ""
     # Protocols of port 53: [UDP] or [UDP, TCP]. Default: both, unless the platform only supports one.
@@ -142,7 +142,7 @@ webhook:
 # files need no restart.
 secrets: []
 
-# Workload identity, with which the pod uses a cloud without a stored credential (docs/credentials.md).
+# Workload identity, with which the pod uses a cloud without a stored credential (docs/install.md#credentials).
 identity:
   azure:
     # Client ID of the pod's Azure identity (workload identity).
@@ -180,7 +180,7 @@ externalDNS:
   # Where external-dns stores which records it owns. crd requires v0.23 or newer, and its CRD DNSRecord.
   registry: txt
   # This cluster's owner ID, such as spoke-1. external-dns changes only records with this ID, so it must be unique among the clusters of a
-  # zone (docs/concepts/ownership.md). Required with registry txt and crd, unless the only backend is coredns.
+  # zone (docs/concepts.md#the-owner-id). Required with registry txt and crd, unless the only backend is coredns.
   txtOwnerId: ""
   # Prefix for the names of ownership records, the TXT records that store the owner ID. The default also works at the zone apex.
   txtPrefix: _owner-%{record_type}.
@@ -189,7 +189,7 @@ externalDNS:
   # Label that replaces the asterisk of a wildcard in the name of its ownership record. If you set wildcardLabel of the backend etcd, use
   # a value that differs from both "any" and wildcardLabel.
   txtWildcardReplacement: any
-  # Secret whose entry "key" encrypts the ownership records (docs/concepts/ownership.md): 32 bytes, or their Base64 form.
+  # Secret whose entry "key" encrypts the ownership records (docs/concepts.md#encrypt-ownership-records): 32 bytes, or their Base64 form.
   txtEncryptSecret: ""
   # Record types that external-dns manages.
   managedRecordTypes: [A, AAAA, CNAME]
@@ -234,7 +234,7 @@ externalDNS:
     requests: {cpu: 20m, memory: 192Mi}
     limits: {memory: 1536Mi}
 
-# Delete all records that external-dns owns. Set this before you uninstall, because uninstalling keeps the records (docs/backup.md).
+# Delete all records that external-dns owns. Set this before you uninstall, because uninstalling keeps the records (docs/upgrading.md).
 # helm upgrade --wait returns when all records are deleted.
 drain: false
 

@@ -1,4 +1,4 @@
-# Two instances of external-dns, each with its own filter, owner ID and BIND server. docs/guides/two-releases.md replaces them.
+# Two instances of external-dns, each with its own filter, owner ID and BIND server. docs/migrate/external-dns.md replaces them.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: external-dns-public, namespace: dns}

@@ -49,7 +49,7 @@ const (
 	addedName   = migratedNames + 1
 )
 
-// The test runs the commands that convert prints, and then goes back as docs/guides/two-releases.md says.
+// The test runs the commands that convert prints, and then goes back as docs/migrate/external-dns.md says.
 func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	m := startTwoReleases(t)
 	stopQueries := m.watchForChangedAnswers()

@@ -125,7 +125,7 @@ func reportIfMeantAsValue(t *testing.T, umbrella valuesSchema, page, path string
 // make deploy ends with doctor.
 func TestEachGuideRunsDoctor(t *testing.T) {
 	command := regexp.MustCompile(`(?m)^(\$ )?(spokedns doctor|make deploy)\b`)
-	for _, page := range manualPages(t, "docs/guides/[a-z]*.md") { // README.md only lists them
+	for _, page := range manualPages(t, "docs/guides/*.md") {
 		if !command.MatchString(readFile(t, page)) {
 			t.Errorf("%s runs neither spokedns doctor nor make deploy", page)
 		}

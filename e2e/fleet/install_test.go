@@ -474,7 +474,7 @@ func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
 	f.step(w, install.Installed, install.DoNothing)
 }
 
-// The installer holds only the reduced permissions, because docs/landscape/permissions.md tells users to generate them again.
+// The installer holds only the reduced permissions, because docs/landscape/external-dns.md tells users to generate them again.
 func TestUpgradeCanReducePermissions(t *testing.T) {
 	f := newInstallFixture(t)
 	readsSecrets := installThatReadsSecrets(t)

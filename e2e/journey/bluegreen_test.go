@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The steps of docs/migrate/new-cluster.md. Every query is answered with the address of exactly one cluster.
+// The steps of docs/migrate/move.md. Every query is answered with the address of exactly one cluster.
 func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	t.Parallel()
 	const oldAddress, newAddress = "203.0.113.1", "203.0.113.2"

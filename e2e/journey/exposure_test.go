@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The steps of docs/migrate/gateway-api.md, with a public and an internal Gateway of one class, and a BIND for each
+// The steps of docs/migrate/move.md, with a public and an internal Gateway of one class, and a BIND for each
 // view. No name is ever missing, and no internal one is ever public.
 func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()

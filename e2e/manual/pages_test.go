@@ -64,7 +64,7 @@ func TestCodeIsFencedWithItsLanguage(t *testing.T) {
 	}
 }
 
-// The site builds its menu from the table of contents, which continues in the README.md of each subject.
+// The site builds its menu from the table of contents, which continues in the README.md of a folder.
 func TestTheTableOfContentsListsEachPageOnce(t *testing.T) {
 	const contents = "docs/README.md"
 	all := pages(t)
@@ -79,9 +79,9 @@ func TestTheTableOfContentsListsEachPageOnce(t *testing.T) {
 			}
 		}
 	}
-	const maxEntries = 35
+	const maxEntries = 56 // each page but those of the reference, the runbooks and the contributors
 	if n := len(entry.FindAllString(all[contents], -1)); n > maxEntries {
-		t.Errorf("%s has %d entries, want at most %d: list the page in the README.md of its subject", contents, n, maxEntries)
+		t.Errorf("%s has %d entries, want at most %d: add to the page of the subject instead", contents, n, maxEntries)
 	}
 	for page := range all {
 		isRunbook := strings.HasPrefix(page, "docs/runbooks/Spokedns") // the list of alerts has them

@@ -107,7 +107,7 @@ func (h *suite) deletesKeysOfACluster() {
 // reinstallsCentralDNS checks that the names survive an uninstallation, without a cluster that could publish them again.
 func (h *suite) reinstallsCentralDNS() {
 	for _, namespace := range []string{release.Workload, release.Center} {
-		h.runInNamespace(namespace, h.documented("docs/backup.md", `(helm uninstall dns .*)`)+" "+untilPodsAreGone)
+		h.runInNamespace(namespace, h.documented("docs/upgrading.md", `(helm uninstall dns .*)`)+" "+untilPodsAreGone)
 	}
 	h.helm(h.Args("install", h.scenarios[release.Center])...)
 	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)

@@ -74,7 +74,7 @@ func (s *spoke) replacesExternalDNS() {
 // replacesTwoReleases runs the commands that convert prints, and goes back. The old instances are Deployments without a chart.
 func (s *spoke) replacesTwoReleases() {
 	const movedAddress = "93.184.215.21"
-	const guide = "docs/guides/two-releases.md"
+	const guide = "docs/migrate/external-dns.md"
 	internalBIND := s.newBIND("internal")
 	internalDeployment := s.prepareExternalDNS("internal", internalBIND)
 	publicDeployment := s.prepareExternalDNS("public", s.bind)
@@ -150,7 +150,7 @@ func (s *spoke) movesToGatewayAPI() {
 	client := s.startQuerying(s.bind.Addr, www)
 	defer client.stopAndExpectNoFailures()
 
-	preferRoutes := s.documented("docs/migrate/gateway-api.md", "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
+	preferRoutes := s.documented("docs/migrate/move.md", "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
 	s.upgrade(
 		replace("# sources: [ingress, service, gateway-httproute]", "sources: [ingress, gateway-httproute]"),
 		replace("addresses: public", preferRoutes+"\n        addresses: public"))
@@ -211,7 +211,7 @@ func (s *spoke) patchStatus(object, status string) {
 // While both share the name, the cluster with the lowest priority number has its address in the answer.
 func (s *spoke) movesToNextCluster() {
 	const notShared = "evenWithoutAddress: true"                                  // the test inserts share after this setting
-	shareSetting := s.documented("docs/migrate/new-cluster.md", "`(share: .*?)`") // share: {mode: first, priority: 20}
+	shareSetting := s.documented("docs/migrate/move.md", "`(share: .*?)`") // share: {mode: first, priority: 20}
 	sharedWithPriority := func(priority string) string {
 		return notShared + ", " + strings.Replace(shareSetting, "20", priority, 1)
 	}
@@ -240,7 +240,7 @@ func (s *spoke) movesToNextCluster() {
 	s.awaitAddress(www, otherHub)
 
 	// spoke-1 is drained and uninstalled, which deletes the name that only it had.
-	s.runDocumented("docs/backup.md", `(helm upgrade .*drain=true.*\n.*)`)
+	s.runDocumented("docs/upgrading.md", `(helm upgrade .*drain=true.*\n.*)`)
 	s.expectNoAddress(s.bind.Addr, old)
 
 	// green stops sharing, and becomes the only owner.

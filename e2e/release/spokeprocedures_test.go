@@ -13,7 +13,7 @@ import (
 
 const (
 	upgradingPage       = "docs/upgrading.md"
-	ownershipPage       = "docs/concepts/ownership.md"
+	ownershipPage       = "docs/concepts.md"
 	existingRecordsPage = "docs/migrate/existing-records.md"
 	otherHub            = "203.0.113.11"
 )

@@ -17,7 +17,7 @@ import (
 // uninstalls drains one release and uninstalls all of them. Only objects that existed before, or that the documentation lists, may remain.
 func (h *suite) uninstalls() {
 	const anyLabels = ""
-	retained := map[string][]string{ // docs/backup.md
+	retained := map[string][]string{ // docs/kubernetes.md
 		release.Center: {
 			"leases.coordination.k8s.io spokedns-corednsconfig",
 			"persistentvolumeclaims data-dns-central-dns-etcd-0",
@@ -50,7 +50,7 @@ func (h *suite) uninstalls() {
 	// In reverse order, because later releases depend on earlier ones.
 	for _, namespace := range slices.Backward(h.namespaces) {
 		h.helm("uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
-		// docs/zones/delete.md
+		// docs/zones/changes.md
 		_, err := h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)
 		h.must(err)
 		want := append([]string{"configmaps kube-root-ca.crt", "serviceaccounts default"}, retained[namespace]...)

@@ -181,7 +181,7 @@ type Overrides struct {
 	TTL    *bool `yaml:"ttl" help:"honour webhook-ttl; on by default"`
 	Share  *bool `yaml:"share" help:"honour webhook-share; off by default"`
 	Prefer *bool `yaml:"prefer" help:"honour webhook-prefer; off by default"`
-	Scout  *bool `yaml:"scout" help:"honour the annotations ip and ttl of another operator (docs/migrate/bindy.md); off by default"`
+	Scout  *bool `yaml:"scout" help:"honour the annotations ip and ttl of another operator (docs/migrate/other-programs.md#bindy); off by default"`
 }
 
 // switches contains Overrides with the defaults applied.

@@ -56,7 +56,7 @@ func (h *intentHistory) settle(ctx context.Context, s *settler) (all []settledSp
 	return all
 }
 
-// goalOf returns the goal of a name, given the current records of its server. It follows docs/concepts/life-of-a-name.md.
+// goalOf returns the goal of a name, given the current records of its server. It follows docs/concepts.md.
 func (h *intentHistory) goalOf(s settledSpec, at name, onServer records) goal {
 	exists := len(onServer.at(at.host)) > 0
 	w, hasObject := s.requester(at.host)

@@ -1,5 +1,5 @@
 {{- /*
-The Service of a name server (docs/load-balancers.md). Edit this file in the chart webhook: make generate copies it to the charts nameserver
+The Service of a name server (docs/platforms.md). Edit this file in the chart webhook: make generate copies it to the charts nameserver
 and central-dns. Its templates take a dictionary:
 
   root      the chart's context
@@ -22,13 +22,13 @@ and central-dns. Its templates take a dictionary:
 {{- if $defaults -}}{{- $_ := set $annotations "dns.spokedns.io/platform" $platform -}}{{- end -}}
 
 {{- if eq $platform "k3s" -}}
-{{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, as in RKE2, set %[1]s.platform: other instead (docs/load-balancers.md#k3s)" $at) -}}
+{{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, as in RKE2, set %[1]s.platform: other instead (docs/platforms.md#k3s)" $at) -}}
 {{- else if and .tcpPorts (not (has "TCP" $values.protocols)) -}}
-{{- fail (printf "%s.protocols: must have TCP for %s. On EKS and GKE, that needs %[1]s.loadBalancerClass (docs/load-balancers.md)" $at .tcpUse) -}}
+{{- fail (printf "%s.protocols: must have TCP for %s. On EKS and GKE, that needs %[1]s.loadBalancerClass (docs/platforms.md)" $at .tcpUse) -}}
 {{- else if and .tcpUse $defaults.protocols (not .values.platform) (not .values.protocols) -}}
-{{- fail (printf "%s: the default load balancer of %s cannot have both UDP and TCP, and the server needs TCP for %s. Set %[1]s.loadBalancerClass, or set %[1]s.platform: %[4]s for an internal load balancer with only UDP (docs/load-balancers.md#%[4]s)" $at (upper $platform) .tcpUse $platform) -}}
+{{- fail (printf "%s: the default load balancer of %s cannot have both UDP and TCP, and the server needs TCP for %s. Set %[1]s.loadBalancerClass, or set %[1]s.platform: %[4]s for an internal load balancer with only UDP (docs/platforms.md#%[4]s)" $at (upper $platform) .tcpUse $platform) -}}
 {{- else if and (eq $platform "eks") $values.loadBalancerIP -}}
-{{- fail (printf "%s.loadBalancerIP: must be empty, because the load balancers of EKS do not support it. With another load balancer, set %[1]s.platform: other (docs/load-balancers.md#eks)" $at) -}}
+{{- fail (printf "%s.loadBalancerIP: must be empty, because the load balancers of EKS do not support it. With another load balancer, set %[1]s.platform: other (docs/platforms.md#eks)" $at) -}}
 {{- end -}}
 
 {{- $fields := list "clusterIP" "ipFamilyPolicy" "externalIPs" -}}
@@ -184,6 +184,6 @@ built-in one gets the Service. */ -}}
 {{- $platform := include "webhook.dnsPlatform" . -}}
 {{- with get (include "webhook.dnsDefaults" . | fromYaml) $platform }}
 
-On {{ upper $platform }}, Service {{ $.name }} defaults to {{ ternary "a public" "an internal" (eq (toString $.values.scope) "public") }} load balancer{{ if .protocols }} with only UDP{{ end }}. Its address can take some minutes (docs/load-balancers.md#{{ $platform }}).
+On {{ upper $platform }}, Service {{ $.name }} defaults to {{ ternary "a public" "an internal" (eq (toString $.values.scope) "public") }} load balancer{{ if .protocols }} with only UDP{{ end }}. Its address can take some minutes (docs/platforms.md#{{ $platform }}).
 {{- end -}}
 {{- end }}

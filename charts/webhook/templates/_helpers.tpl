@@ -279,7 +279,7 @@ namespace: {{ . | quote }}
 {{- /* The webhook's configuration file. */ -}}
 {{- define "webhook.config" -}}
 {{- if not .Values.config -}}
-{{- fail "config: must be the webhook's configuration, unless you set zones and backend (docs/short-form.md)" -}}
+{{- fail "config: must be the webhook's configuration, unless you set zones and backend (docs/policy.md#the-short-form)" -}}
 {{- end -}}
 {{- $ownership := include "webhook.ownership" . | fromYaml -}}
 {{- $defaults := dict "kubernetes" (include "webhook.kubernetes" . | fromJson) -}}

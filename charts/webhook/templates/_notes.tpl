@@ -18,7 +18,7 @@ Then restart the pod, because Kubernetes may otherwise wait for minutes:
 {{- with (.backend).chain -}}{{- $chains = append $chains (.provider | default "url") -}}{{- end -}}
 {{- end -}}
 {{- if and .longForm (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) .Values.excludeIngressClasses (not (contains "name: own-address" .longForm)) }}
-WARNING: excludeIngressClasses has no effect, because it only exempts classes from the rewrite of all other names to customIP. Remove it. A rule can keep a class out of the zones (docs/short-form.md#add-a-rule-or-a-setting).
+WARNING: excludeIngressClasses has no effect, because it only exempts classes from the rewrite of all other names to customIP. Remove it. A rule can keep a class out of the zones (docs/policy.md#add-a-rule-or-a-setting).
 {{- end -}}
 {{- $static := (get (.Values.config.targets | default dict) "custom-ip" | default dict).static -}}
 {{- if and .Values.customIP $static (ne (join "," $static) (join "," .Values.customIP | nospace | splitList "," | compact | join ",")) }}

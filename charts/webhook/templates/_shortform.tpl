@@ -8,7 +8,7 @@
 {{- if $names -}}
 {{- $views := .Values.config.views | default dict -}}
 {{- if or (not (kindIs "map" $views)) (omit $views "default" | values | compact) -}}
-{{- fail (printf "config.views: must not be combined with the short form (%s), which stands for the view default; put further rules and settings into config.views.default, or remove one of the two forms (docs/short-form.md)" (join ", " $names)) -}}
+{{- fail (printf "config.views: must not be combined with the short form (%s), which stands for the view default; put further rules and settings into config.views.default, or remove one of the two forms (docs/policy.md#the-short-form)" (join ", " $names)) -}}
 {{- end -}}
 {{- $more := $views.default | default dict -}}
 {{- range pick $more "zones" "backend" | keys | sortAlpha -}}

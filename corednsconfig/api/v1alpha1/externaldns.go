@@ -71,7 +71,7 @@ type Install struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Values *runtime.RawExtension `json:"values,omitempty"`
 
-	// Secrets are copied from corednsconfig's namespace into the release's namespace, and kept up to date. List every Secret that
+	// Secrets are copied from the namespace of the kubeconfigs into the release's namespace, and kept up to date. List every Secret that
 	// the values reference, including pull secrets.
 	//
 	// +optional
@@ -83,7 +83,7 @@ type Install struct {
 
 // SecretCopy is a Secret that is copied into a cluster.
 type SecretCopy struct {
-	// Source is the Secret's name in corednsconfig's namespace.
+	// Source is the Secret's name in the namespace of the kubeconfigs, which by default is that of corednsconfig.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253

@@ -12,7 +12,7 @@ import (
 )
 
 // pages returns the pages with the figures, relative to the checkout.
-func pages() []string { return []string{"docs/performance.md", "docs/contributing/benchmark.md"} }
+func pages() []string { return []string{"docs/performance.md", "docs/reference/benchmark.md"} }
 
 // updatePages replaces each line of a table that has the same first cell as one of these lines. So a run can measure only some subjects.
 func updatePages(root string, lines []string) error {

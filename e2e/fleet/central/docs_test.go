@@ -21,7 +21,7 @@ import (
 var update = flag.Bool("update", false, "write the generated part of testdata/k8s-gateway.md")
 
 func page() string {
-	return filepath.Join(stack.Root(), "docs", "landscape", "central-without-helm.md")
+	return filepath.Join(stack.Root(), "docs", "central-dns.md")
 }
 
 // documented is the page's first code block of the kind.

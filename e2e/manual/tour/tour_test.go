@@ -13,18 +13,17 @@ import (
 // tour returns the pages in the order in which the test follows them. Each continues with what the earlier ones have left.
 func tour() []string {
 	return []string{
-		"docs/concepts/views.md",
-		"docs/guides/environments.md",
-		"docs/guides/two-releases.md",
+		"docs/reference/rules.md",
+		"docs/guides/hub-and-spoke.md",
+		"docs/migrate/external-dns.md",
 		"docs/quickstart.md",
 		"docs/policy.md",
 		"docs/guides/split-horizon.md",
 		"docs/install.md",
 		"docs/plan.md",
 		"docs/developers/publish.md",
-		"docs/developers/records.md",
 		"docs/developers/not-resolving.md",
-		"docs/concepts/ownership.md",
+		"docs/concepts.md",
 		"docs/several-clusters.md",
 		"docs/migrate/existing-records.md",
 		"docs/troubleshooting.md",

@@ -174,7 +174,7 @@ func (c *comparison) followChange(r *release, objects []object, previous plan) p
 	return planned
 }
 
-// goBack lets the old instances continue on our copy, as docs/guides/two-releases.md says.
+// goBack lets the old instances continue on our copy, as docs/migrate/external-dns.md says.
 func (c *comparison) goBack(r *release, objects []object) {
 	r.webhook.Stop()
 	instances := slices.Clone(c.instances)

@@ -85,7 +85,7 @@ func OfExternalDNS() []Annotation {
 		{
 			Name: "record-type", Value: "`ptr`",
 			Effect: "Asks external-dns for PTR records of the object's own addresses. A rewritten address gets none, and a rule can drop " +
-				"them, so prefer [DNSEndpoints](../faq.md#can-it-publish-reverse-ptr-records).",
+				"them, so prefer [DNSEndpoints](../is-it-for-you.md#can-it-publish-reverse-ptr-records).",
 		},
 	}
 }

@@ -39,7 +39,7 @@ func TestPageIsCurrent(t *testing.T) {
 		byOperator[operator] = append(byOperator[operator], a)
 	}
 	for operator, annotations := range byOperator {
-		checkTable(t, docs+"migrate/"+operator+".md", "annotations", table(t, "", annotations))
+		checkTable(t, docs+"migrate/other-programs.md", "annotations of "+operator, table(t, "", annotations))
 	}
 }
 

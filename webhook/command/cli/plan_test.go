@@ -373,7 +373,7 @@ func documentedFlag(t *testing.T, page, start string) string {
 	return strings.Replace(start, "'", "", 1) + rest
 }
 
-// Objects annotated for bindy's scout are published as they are, with the flags of docs/migrate/bindy.md.
+// Objects annotated for bindy's scout are published as they are, with the flags of docs/migrate/other-programs.md.
 func TestAnnotationsOfBindysScout(t *testing.T) {
 	const services = `
 apiVersion: v1
@@ -410,7 +410,8 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 `
 	got, err := runPlan(t, services, "--zone=example.org,example.net", "-o=json",
 		"--", "--source=service", "--txt-prefix=_owner-%{record_type}.",
-		"--annotation-filter=bindy.firestoned.io/scout-enabled=true", documentedFlag(t, "migrate/bindy.md", "--fqdn-template='{{$name := or"))
+		"--annotation-filter=bindy.firestoned.io/scout-enabled=true",
+		documentedFlag(t, "migrate/other-programs.md", "--fqdn-template='{{$name := or"))
 	if !errors.Is(err, plan.Changes) {
 		t.Fatal(err)
 	}
@@ -431,9 +432,9 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 	}
 }
 
-// With the flag from docs/landscape/nodes-and-endpoints.md, a Node is published with its internal address.
+// With the flag from docs/central-dns.md, a Node is published with its internal address.
 func TestNodesWithTheirInternalAddress(t *testing.T) {
-	flag := documentedFlag(t, "landscape/nodes-and-endpoints.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
+	flag := documentedFlag(t, "central-dns.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
 	const node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n" +
 		"status: {addresses: [{type: ExternalIP, address: 198.51.100.1}, {type: InternalIP, address: 10.0.0.1}]}\n"
 	for address, flags := range map[string][]string{

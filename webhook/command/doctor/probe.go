@@ -83,7 +83,7 @@ func (p probe) result(via route, err error) result {
 	case via == podToRestricted || via == afterPod:
 		r.Status, r.Message = skipped, r.Message+". That is expected if the address is only meant for other networks"
 	default:
-		r.Status, r.Fix = warning, "check the container coredns, the load balancer, and firewalls (docs/load-balancers.md)"
+		r.Status, r.Fix = warning, "check the container coredns, the load balancer, and firewalls (docs/platforms.md)"
 	}
 	return r
 }

@@ -90,7 +90,7 @@ func isLost(err error) bool {
 // Advice returns what users can do about an error of a view's backend. unreadable is the zone that cannot be read, or "".
 func Advice(v config.View, unreadable string, err error) string {
 	cause, page := CauseOf(err), v.Backend.Kind
-	if ProviderOf(v.Backend.Settings) != "" {
+	if page == "chain" {
 		page = "services"
 	}
 	advice := adviceForBackend(v, cause)

@@ -98,7 +98,7 @@ func AddressProblems(s *corev1.Service) []Problem {
 	return []Problem{{
 		Severity: Suspicious,
 		Message:  "the load balancer of service/" + s.Name + " has no address, so clients can only use its node port",
-		Fix:      describeService(s) + ", and the values for your platform in docs/load-balancers.md",
+		Fix:      describeService(s) + ", and the values for your platform in docs/platforms.md",
 	}}
 }
 
