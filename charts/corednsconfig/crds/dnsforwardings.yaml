@@ -267,15 +267,16 @@ spec:
                             rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                         secrets:
                           description: |-
-                            Secrets are copied from corednsconfig's namespace into the release's namespace, and kept up to date. List every Secret that
+                            Secrets are copied from the namespace of the kubeconfigs into the release's namespace, and kept up to date. List every Secret that
                             the values reference, including pull secrets.
                           items:
                             description: SecretCopy is a Secret that is copied into
                               a cluster.
                             properties:
                               source:
-                                description: Source is the Secret's name in corednsconfig's
-                                  namespace.
+                                description: Source is the Secret's name in the namespace
+                                  of the kubeconfigs, which by default is that of
+                                  corednsconfig.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
