@@ -56,10 +56,11 @@ func TestAZoneMovesAlthoughAReconciliationComesBetweenBothEdits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(1)...)
 		w.start(forwarding("a", "a.example", "moved.example"), forwarding("b", "b.example"))
-		time.Sleep(20 * time.Minute)
+		time.Sleep(20*time.Minute + 10*time.Second)
 
+		w.wake() // this event is handled after 500 ms
+		time.Sleep(450 * time.Millisecond)
 		w.change("a", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("a", "a.example").Spec })
-		w.restart() // a new controller reconciles at once
 		time.Sleep(100 * time.Millisecond)
 		w.change("b", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("b", "b.example", "moved.example").Spec })
 		for step := range 60 {
