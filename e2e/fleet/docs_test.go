@@ -70,8 +70,8 @@ func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 		apply(t, api, block)
 	}
 	list, err := api.Dynamic.Resource(forwardings()).List(ctx, metav1.ListOptions{})
-	if err != nil || len(list.Items) != 3 {
-		t.Fatalf("%d DNSForwardings, %v: want the three of the pages", len(list.Items), err)
+	if err != nil || len(list.Items) != 4 {
+		t.Fatalf("%d DNSForwardings, %v: want the four of the pages", len(list.Items), err)
 	}
 
 	kubectl, err := stack.Tool("kubectl")

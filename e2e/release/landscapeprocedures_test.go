@@ -18,7 +18,7 @@ const (
 	forwardingPage           = "docs/landscape/forwarding.md"
 	landscapeClustersPage    = "docs/landscape/joining.md"
 	landscapePermissionsPage = "docs/landscape/external-dns.md"
-	forwarding               = "dnsforwarding/landscape"
+	forwarding               = "dnsforwarding/corp"
 	tokenSecret              = "secret/spokedns-corednsconfig-token"
 )
 
@@ -69,13 +69,16 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 
 // applyForwarding applies the page's DNSForwarding without its probes, changed to forward AddedZone to the public BIND.
 func (l *landscapeTest) applyForwarding() {
-	const exampleZones, exampleUpstreams = "openmcp.cluster, 18.172.in-addr.arpa", "10.0.0.53, 10.0.1.53"
+	const exampleZones, exampleUpstreams = "corp.example.org, 18.172.in-addr.arpa", "10.0.0.53, 10.0.1.53"
 	manifest := l.documented(forwardingPage, `(?s)(apiVersion: .*?)  probes:`)
 	l.apply(l.replaced(manifest,
 		replace("mode: Plan", "mode: Apply"),
 		replace(exampleZones, release.AddedZone),
 		replace(exampleUpstreams, `"`+l.Public.Addr+`"`)))
 }
+
+// ownForwarding adapts a command for the DNSForwarding of the tutorial to that of forwardingPage.
+func ownForwarding() replacement { return replace("dnsforwarding landscape", forwarding) }
 
 // reset removes what a procedure has left in the cluster.
 func (l *landscapeTest) reset() {
@@ -145,7 +148,8 @@ func (l *landscapeTest) renewsKubeconfig() {
 		return nil
 	})
 
-	l.runDocumented(landscapeClustersPage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
+	l.runDocumented(landscapeClustersPage, `(kubectl delete dnsforwarding .*)`, ownForwarding(),
+		replace("delete", "delete --timeout="+waitTimeout.String()))
 	if l.corefile() != l.originalCorefile {
 		l.Error("the Corefile is not restored")
 	}
@@ -217,8 +221,8 @@ func (l *landscapeTest) rollsBackInterruptedRelease() {
 func (l *landscapeTest) orphansACluster() {
 	l.useToken("revoked")
 	l.awaitState("Unreachable")
-	l.runDocumented(landscapeClustersPage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --wait=false"))
-	l.runDocumented(landscapeClustersPage, `(kubectl patch dnsforwarding .*)`) // shortens spec.orphanAfter
+	l.runDocumented(landscapeClustersPage, `(kubectl delete dnsforwarding .*)`, ownForwarding(), replace("delete", "delete --wait=false"))
+	l.runDocumented(landscapeClustersPage, `(kubectl patch dnsforwarding .*)`, ownForwarding()) // shortens spec.orphanAfter
 	l.await("delete", forwarding)
 	l.awaitOutput("Orphaned", "get", "events", "--all-namespaces", "--field-selector=involvedObject.kind=DNSForwarding")
 	l.expectContains(l.corefile(), release.AddedZone)
