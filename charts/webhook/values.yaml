@@ -189,7 +189,7 @@ externalDNS:
   # Label that replaces the asterisk of a wildcard in the name of its ownership record. If you set wildcardLabel of the backend etcd, use
   # a value that differs from both "any" and wildcardLabel.
   txtWildcardReplacement: any
-  # Secret whose entry "key" encrypts the ownership records (docs/concepts.md#encrypt-ownership-records): 32 bytes, or their Base64 form.
+  # Secret whose entry "key" encrypts the ownership records (docs/production.md#encrypt-ownership-records): 32 bytes, or their Base64 form.
   txtEncryptSecret: ""
   # Record types that external-dns manages.
   managedRecordTypes: [A, AAAA, CNAME]

@@ -33,7 +33,7 @@ func (h *suite) pausesAName() {
 
 // encryptsOwnership turns on encryption, and changes the TTL so that existing ownership records are written again.
 func (h *suite) encryptsOwnership() {
-	const page = ownershipPage
+	const page = "docs/production.md"
 	h.runInNamespace(release.Workload, h.documented(page, `(openssl rand .*\n.*)`))
 	secret := h.documented(page, "`(\\S+txtEncryptSecret)`") + "=ownership"
 	h.upgradeScenario(release.Workload, "--set", secret, "--wait")
