@@ -20,6 +20,9 @@ func (v View) isPublic() bool {
 	return canBePublic && public.HasOnlyPublicZones()
 }
 
+// IsForPublicClients reports whether everybody can resolve the names of the view, according to its addresses or to its DNS service.
+func (v View) IsForPublicClients() bool { return v.Addresses.Public() || v.isPublic() }
+
 func (v View) hasOnlyPrivateZones() bool {
 	private, hasBothKinds := v.Backend.Settings.(privateZones)
 	return hasBothKinds && private.HasOnlyPrivateZones()

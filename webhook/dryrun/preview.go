@@ -105,7 +105,7 @@ func (s *Session) addViews(p *preview.Plan, names map[string][]status.Name, zone
 			Zones:   s.ZoneCopy(i).Names(),
 			Backend: v.Backend.Kind,
 			Empty:   s.settings.EmptyZones && s.settings.Earlier == nil,
-			Public:  v.Addresses.Public(),
+			Public:  v.IsForPublicClients(),
 			Names:   changed,
 			Others:  unrequestedCount,
 		})

@@ -250,6 +250,14 @@ func TestPlanSaysWhatBecomesPublic(t *testing.T) {
 	}
 }
 
+func TestPlanSaysWhatBecomesPublicInAPublicZoneWithPrivateAddresses(t *testing.T) {
+	const view = "views: [{name: home, zones: [example.org], backend: {gandi: {personalAccessToken: x}}, addresses: [public, private]}]"
+	got, err := runPlan(t, mixedAddresses, "--empty-zones", "--config="+tempFile(t, "views.yaml", view))
+	if !errors.Is(err, plan.Changes) || !strings.Contains(got, "names become PUBLIC in view home: ") {
+		t.Errorf("%v, want a warning:\n%s", err, got)
+	}
+}
+
 func TestPlanWarnsOfAnInternalNameThatARoutePublishes(t *testing.T) {
 	const rules = "rules: [{match: {ingressClasses: [nginx-internal]}, action: drop}, {action: rewrite, target: hub}]"
 	for _, view := range []string{rules, rules + ", prefer: [httproute, ingress]"} {

@@ -91,7 +91,7 @@ type View struct {
 	Zones   []string `json:"zones"`
 	Backend string   `json:"backend"`
 	Empty   bool     `json:"empty,omitempty"`  // the zones were not read, but assumed to be empty
-	Public  bool     `json:"public,omitempty"` // the view has the setting "addresses: public"
+	Public  bool     `json:"public,omitempty"` // the view has "addresses: public", or its DNS service is public
 	Names   []Name   `json:"names"`
 	Others  int      `json:"others"` // number of existing names that no object requests
 }
