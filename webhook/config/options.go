@@ -71,8 +71,8 @@ type BasicAuth struct {
 
 // Rails are the deletion limits, which keep names from being deleted by mistake.
 type Rails struct {
-	MaxDeleteShare float64       `yaml:"maxDeleteShare" default:"0.5" placeholder:"SHARE" help:"Largest share of a zone's owned names, above 0 and up to 1, that one apply may delete; 1 allows everything."`
-	MaxDeleteMin   int           `yaml:"maxDeleteMin" default:"20" placeholder:"N" help:"Number of deletes in one apply that is always allowed, whatever their share."`
+	MaxDeleteShare float64       `yaml:"maxDeleteShare" default:"0.5" placeholder:"SHARE" help:"Largest share of this cluster's records in a zone, above 0 and up to 1, that may be deleted without a confirmation; 1 allows everything. Deletions that follow each other within a minute count together."`
+	MaxDeleteMin   int           `yaml:"maxDeleteMin" default:"20" placeholder:"N" help:"Number of records that may be deleted without a confirmation, whatever their share."`
 	DeleteAfter    time.Duration `yaml:"deleteAfter" default:"30s" placeholder:"TIME" help:"How long a name is kept after no object requests it any more. An object that is deleted by mistake and restored within this time keeps its name; 0s: the name is deleted at once."`
 	KeepAddresses  time.Duration `yaml:"keepAddresses" default:"1h" placeholder:"TIME" help:"How long a name keeps its address when its object has lost it, for example while a load balancer is replaced; 0s: not at all. A rewritten name stays as long as its object exists."`
 	LeaveOutAfter  time.Duration `yaml:"leaveOutAfter" default:"5m" placeholder:"TIME" help:"Time without a heartbeat after which a cluster's records are removed from shared names; below 5m it must be the same in all clusters."`
@@ -231,7 +231,7 @@ func (r Rails) validate() error {
 		errs = append(errs, &setting.Error{Field: "leaveOutAfter", Value: r.LeaveOutAfter.String(), Want: "must be a time of 1m or more"})
 	}
 	if r.MaxDeleteMin < 1 {
-		errs.Add("maxDeleteMin", strconv.Itoa(r.MaxDeleteMin), "must be a number of names, 1 or more")
+		errs.Add("maxDeleteMin", strconv.Itoa(r.MaxDeleteMin), "must be a number of records, 1 or more")
 	}
 	return errors.Join(errs...)
 }

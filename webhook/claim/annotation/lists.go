@@ -85,7 +85,7 @@ func OfExternalDNS() []Annotation {
 		{
 			Name: "record-type", Value: "`ptr`",
 			Effect: "Asks external-dns for PTR records of the object's own addresses. A rewritten address gets none, and a rule can drop " +
-				"them, so prefer [DNSEndpoints](../is-it-for-you.md#can-it-publish-reverse-ptr-records).",
+				"them, so prefer [DNSEndpoints](publish.md#publish-txt-mx-and-other-records).",
 		},
 	}
 }
@@ -94,7 +94,7 @@ func OfExternalDNS() []Annotation {
 func OfProviders() []Annotation {
 	const (
 		byProvider = "as in external-dns"
-		passedOn   = "Passed on to external-dns's [provider](../backends/services.md) for "
+		passedOn   = "Passed on to external-dns's [provider](../backends/services.md#providers-of-external-dns) for "
 	)
 	return []Annotation{
 		{

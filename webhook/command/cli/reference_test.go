@@ -463,7 +463,7 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 func documents(t *testing.T) []string {
 	t.Helper()
 	paths := []string{"../../../README.md"}
-	others := regexp.MustCompile(`/(central-dns|landscape|zones|services|load-balancers)(\.md|/)`)
+	others := regexp.MustCompile(`/(central-dns|landscape|zones|services|platforms)(\.md|/)`)
 	err := filepath.WalkDir("../../../docs", func(path string, _ os.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".md") && !others.MatchString(path) {
 			paths = append(paths, path)
