@@ -70,6 +70,9 @@ func TestAllContainersHaveAReadOnlyRootFileSystem(t *testing.T) {
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		for name, pod := range podTemplates(render(t, dir, values)) {
 			for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+				if isOfTheUser := strings.Contains(readFile(t, strings.Split(values, ",")[0]), "image: "+c.Image+"\n"); isOfTheUser {
+					continue
+				}
 				if s := c.SecurityContext; s == nil || s.ReadOnlyRootFilesystem == nil || !*s.ReadOnlyRootFilesystem {
 					t.Errorf("%s: container %s can write its root file system", name, c.Name)
 				}
