@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -50,10 +51,12 @@ func endpoints() *rapid.Generator[[]*endpoint.Endpoint] {
 
 // The response is the same as that of encoding/json for the whole list.
 func TestEncodeEqualsStandardLibrary(t *testing.T) {
+	// Go's versions differ in how they spell the replacement for invalid UTF-8.
+	spelled := strings.NewReplacer(`\\`, `\\`, `\ufffd`, "\ufffd").Replace
 	rapid.Check(t, func(t *rapid.T) {
 		eps := endpoints().Draw(t, "endpoints")
 		want, err := json.Marshal(append([]*endpoint.Endpoint{}, eps...))
-		if got := extdns.Encode(slices.Values(eps), 0); err != nil || string(got) != string(want)+"\n" {
+		if got := extdns.Encode(slices.Values(eps), 0); err != nil || spelled(string(got)) != spelled(string(want))+"\n" {
 			t.Fatalf("got  %q\nwant %q, %v", got, want, err)
 		}
 	})

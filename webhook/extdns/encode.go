@@ -1,17 +1,17 @@
 package extdns
 
 import (
-	"bytes"
-	"encoding/json"
 	"iter"
+	"slices"
 
+	"github.com/segmentio/encoding/json"
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
 // Encode returns the JSON of endpoints, each of which may only be valid until the next one. size is the expected number of bytes.
 func Encode(endpoints iter.Seq[*endpoint.Endpoint], size int) []byte {
 	list := newListWriter()
-	list.Grow(size)
+	list.grow(size)
 	for e := range endpoints {
 		list.add(e)
 	}
@@ -19,29 +19,20 @@ func Encode(endpoints iter.Seq[*endpoint.Endpoint], size int) []byte {
 }
 
 // listWriter encodes an array of endpoints one by one, so that they are never all in memory.
-type listWriter struct {
-	bytes.Buffer
-	encoder *json.Encoder
-}
+type listWriter struct{ text []byte }
 
-func newListWriter() *listWriter {
-	w := &listWriter{}
-	w.encoder = json.NewEncoder(&w.Buffer)
-	w.WriteByte('[')
-	return w
-}
+func newListWriter() *listWriter { return &listWriter{text: []byte("[")} }
 
-func (w *listWriter) isEmpty() bool { return w.Len() == len("[") }
+func (w *listWriter) isEmpty() bool { return len(w.text) == len("[") }
+
+func (w *listWriter) grow(size int) { w.text = slices.Grow(w.text, size) }
 
 func (w *listWriter) add(e *endpoint.Endpoint) {
 	if !w.isEmpty() {
-		w.WriteByte(',')
+		w.text = append(w.text, ',')
 	}
-	_ = w.encoder.Encode(e) // the type has nothing that cannot be encoded
-	w.Truncate(w.Len() - len("\n"))
+	// Each synchronization encodes all names twice, and encoding/json needs three times as long.
+	w.text, _ = json.Append(w.text, e, json.EscapeHTML|json.SortMapKeys) // the type has nothing that cannot be encoded
 }
 
-func (w *listWriter) end() []byte {
-	w.WriteString("]\n")
-	return w.Bytes()
-}
+func (w *listWriter) end() []byte { return append(w.text, "]\n"...) }

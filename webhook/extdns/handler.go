@@ -70,7 +70,7 @@ func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
 	err := h.provider.AdjustParts(ctx, endpointParts(in), func(part []*endpoint.Endpoint) {
 		if out.isEmpty() {
 			growth := in.count / 6 // an estimate: endpoints can become longer, for example by a TTL
-			out.Grow(int(in.count + growth))
+			out.grow(int(in.count + growth))
 		}
 		for _, e := range part {
 			out.add(e)
