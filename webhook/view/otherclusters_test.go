@@ -238,16 +238,18 @@ func TestARecordThatExternalDNSExcludesNeedsNoOwner(t *testing.T) {
 }
 
 // An idle external-dns may not synchronize again for a minute.
-func TestTheFirstSynchronizationReportsARecordThatOnlyLacksAnOwner(t *testing.T) {
-	withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
-		manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Hour, Values: []string{hubAddress}}
-		if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: manual}}); err != nil {
-			t.Fatal(err)
-		}
-		s.requestFor(0, "shop public www 10.1.0.1")
-		if _, err := s.trySynchronize(t); err != nil {
-			t.Fatal(err)
-		}
-		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
-	})
+func TestTheFirstSynchronizationReportsARecordWithoutAnOwner(t *testing.T) {
+	for _, address := range []string{hubAddress, "198.51.100.7"} {
+		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
+			manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Hour, Values: []string{address}}
+			if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: manual}}); err != nil {
+				t.Fatal(err)
+			}
+			s.requestFor(0, "shop public www 10.1.0.1")
+			if _, err := s.trySynchronize(t); err != nil {
+				t.Fatal(err)
+			}
+			check(t, "state with "+address, string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
+		})
+	}
 }

@@ -80,8 +80,8 @@ type difference struct {
 	requestedType string
 	neighborhood  neighborhood // the effect of other programs' records at the name; unobstructed if existing is to be replaced
 
-	lacksOnlyOwner bool // external-dns has nothing to write, so no second Adjust is needed, and none may follow soon
-	needsPrefix    bool // its ownership record would be outside the zones
+	isUnowned   bool // the record exists without an owner. external-dns ignores it, so no second Adjust is needed, and none may follow soon
+	needsPrefix bool // its ownership record would be outside the zones
 }
 
 func (d *difference) hostHash(seed maphash.Seed) uint64 {
@@ -136,7 +136,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 	}
 
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
-	d.lacksOnlyOwner = lacksOwner && hasValues
+	d.isUnowned = lacksOwner && c.snapshot.RRset(v, key) != nil
 	d.needsPrefix = lacksOwner && slices.Contains(v.Zones, e.DNSName) && apex.CannotOwn(c.registry, e.DNSName, v.Zones)
 	for _, s := range published {
 		switch {
@@ -235,7 +235,7 @@ func (o *ownershipMismatches) storeDifferences(differences []difference) (ignore
 		if hasEarlierDifference || willBeCreated {
 			continue
 		}
-		if previous[host].existing == m.existing || d.lacksOnlyOwner {
+		if previous[host].existing == m.existing || d.isUnowned {
 			ignored = append(ignored, d)
 		}
 		if why := o.reported[host]; why != "" {
