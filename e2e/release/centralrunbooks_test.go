@@ -63,7 +63,7 @@ func (h *suite) defragmentsEtcd() {
 func (h *suite) raisesEtcdQuota() {
 	h.runAtCenter("helm upgrade dns charts/spokedns -n dns --reuse-values --set centralDNS.etcd.quotaBytes=1048576 --wait")
 	h.eventually(func(ctx context.Context) error {
-		_, err := h.Cluster.Kubectl(ctx, strings.Repeat("x", 400_000),
+		_, err := h.KubectlWithInput(ctx, strings.Repeat("x", 400_000),
 			"-n", release.Center, "exec", "-i", "dns-central-dns-etcd-0", "--", "etcdctl", "put", "filler")
 		if got := fmt.Sprint(err); !strings.Contains(got, "database space exceeded") {
 			return fmt.Errorf("etcd is not full: %s", got)

@@ -1,12 +1,15 @@
 package release_test
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 
+	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/release/manual"
 )
@@ -62,14 +65,20 @@ func (h *suite) installsIntoLocalCluster() {
 // shell runs commands in a directory, which is also in PATH, and returns their output.
 func (h *suite) shell(dir, commands string, env ...string) string {
 	h.Helper()
-	cmd := exec.CommandContext(h.Context(), "bash", "-euo", "pipefail", "-c", commands)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.Cluster.Kubeconfig,
-		"PATH="+dir+":"+filepath.Join(stack.Root(), ".tools")+":"+os.Getenv("PATH"),
-		"HELM_CACHE_HOME="+h.TempDir(), "HELM_CONFIG_HOME="+h.TempDir(), "HELM_DATA_HOME="+h.TempDir())
-	cmd.Env = append(cmd.Env, env...)
-	out, err := cmd.CombinedOutput()
-	h.Logf("%s", out)
+	env = append([]string{
+		"KUBECONFIG=" + h.Cluster.Kubeconfig,
+		"PATH=" + dir + ":" + filepath.Join(stack.Root(), ".tools") + ":" + os.Getenv("PATH"),
+		"HELM_CACHE_HOME=" + h.TempDir(), "HELM_CONFIG_HOME=" + h.TempDir(), "HELM_DATA_HOME=" + h.TempDir(),
+	}, env...)
+	out, err := release.Bounded(h.Context(), func(ctx context.Context) (string, error) {
+		cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", commands)
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), env...)
+		cmd.WaitDelay = 10 * time.Second // the children of a killed shell keep its output open
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	})
+	h.Log(out)
 	h.must(err)
-	return string(out)
+	return out
 }

@@ -16,6 +16,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
@@ -159,8 +160,26 @@ func (e *Environment) StartServers(ctx context.Context) (err error) {
 	return err
 }
 
+// commandTimeout is longer than the five minutes for which helm and the tests' commands wait, so that those report their own error.
+const commandTimeout = 8 * time.Minute
+
+// Bounded runs a command with a deadline, so that one that waits forever fails its test long before the timeout of go test.
+func Bounded(ctx context.Context, run func(context.Context) (string, error)) (string, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, fmt.Errorf("still running after %s", commandTimeout))
+	defer cancel()
+	out, err := run(ctx)
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
+	}
+	return out, err
+}
+
 // Helm runs helm with its own home directory, against the cluster if that is started. It returns stdout and stderr.
 func (e *Environment) Helm(ctx context.Context, args ...string) (string, error) {
+	return Bounded(ctx, func(ctx context.Context) (string, error) { return e.helm(ctx, args) })
+}
+
+func (e *Environment) helm(ctx context.Context, args []string) (string, error) {
 	program, err := stack.Tool("helm")
 	if err != nil {
 		return "", err
@@ -183,12 +202,17 @@ func (e *Environment) Helm(ctx context.Context, args ...string) (string, error) 
 
 // Kubectl runs kubectl as the administrator.
 func (e *Environment) Kubectl(ctx context.Context, args ...string) (string, error) {
-	return e.Cluster.Kubectl(ctx, "", args...)
+	return e.KubectlWithInput(ctx, "", args...)
+}
+
+// KubectlWithInput is like Kubectl, with a standard input.
+func (e *Environment) KubectlWithInput(ctx context.Context, stdin string, args ...string) (string, error) {
+	return Bounded(ctx, func(ctx context.Context) (string, error) { return e.Cluster.Kubectl(ctx, stdin, args...) })
 }
 
 // Apply applies a manifest.
 func (e *Environment) Apply(ctx context.Context, manifest string) error {
-	_, err := e.Cluster.Kubectl(ctx, manifest, "apply", "--server-side", "--force-conflicts", "--filename", "-")
+	_, err := e.KubectlWithInput(ctx, manifest, "apply", "--server-side", "--force-conflicts", "--filename", "-")
 	return err
 }
 

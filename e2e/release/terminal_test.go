@@ -106,7 +106,7 @@ func (t *terminal) kubectlInNamespace(args ...string) string {
 
 func (t *terminal) apply(manifest string) {
 	t.Helper()
-	_, err := t.Cluster.Kubectl(t.Context(), manifest, "apply", "--namespace", t.namespace, "--filename=-")
+	_, err := t.KubectlWithInput(t.Context(), manifest, "apply", "--namespace", t.namespace, "--filename=-")
 	t.must(err)
 }
 

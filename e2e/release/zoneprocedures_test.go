@@ -343,7 +343,7 @@ func (z *zoneTest) restoreKeyFiles(files map[string]string) {
 	z.kubectlInNamespace("delete", "pvc/zones-"+primaryPod, "pod/"+primaryPod)
 	z.awaitOutput("Running", "get", "pod", primaryPod)
 	for file, text := range files {
-		_, err := z.Cluster.Kubectl(z.Context(), text+"\n", "-n", z.namespace, "exec", "-i", primaryPod, "--", "sh", "-c", "cat >"+file)
+		_, err := z.KubectlWithInput(z.Context(), text+"\n", "-n", z.namespace, "exec", "-i", primaryPod, "--", "sh", "-c", "cat >"+file)
 		z.must(err)
 	}
 }
