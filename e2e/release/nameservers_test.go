@@ -130,7 +130,14 @@ spec:
 	h.must(runOnNode("rm", dir+"/ballast"))
 	h.kubectlInNothingYet("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
 
-	h.kubectlInNothingYet("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
+	// The chart's zone has names, so it is served until the command in its message confirms the removal.
+	const zoneObject = "dnszone/tiny-nameserver-" + zone
+	t := h.newTerminal(release.NothingYet)
+	t.kubectlInNamespace("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver", "--wait=false")
+	confirm := t.awaitOutput("To remove it, run `(.*?)`", "get", zoneObject, "--output=jsonpath={.status.conditions[*].message}")
+	awaitAddress("before", "10.1.0.1")
+	t.run(confirm)
+	t.await("delete", zoneObject)
 	h.helm("uninstall", "tiny", "--namespace", release.NothingYet)
 	h.kubectlInNothingYet("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
 		"secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
