@@ -67,14 +67,14 @@ func (h *suite) newOwnerID() {
 	const namespaceFlag = " -n " + release.OnPremises
 	h.upgradeScenario(release.OnPremises, "--wait", "--set", "webhook.externalDNS.txtOwnerId=renamed")
 	h.awaitReady(release.OnPremises)
-	const takeover = "spokedns takeover" + namespaceFlag + " --from-owner=datacenter-1"
+	const takeover = "spokedns takeover" + namespaceFlag + " --from-owner=datacenter-1 --stopped" // its heartbeat is still current
 	h.expectContains(h.runSpokedns("spokedns plan"+namespaceFlag), "run: "+takeover+"\n")
 	h.expectContains(h.runSpokedns(takeover), "to owner renamed now", "exit status 0")
 	h.expectContains(h.runSpokedns("spokedns explain --wait=5m "+shop+namespaceFlag), "renamed, for", "exit status 0")
 
 	h.upgradeScenario(release.OnPremises, "--wait") // later subtests use the former ID
 	h.awaitReady(release.OnPremises)
-	h.expectContains(h.runSpokedns("spokedns takeover --from-owner=renamed"+namespaceFlag), "to owner datacenter-1 now")
+	h.expectContains(h.runSpokedns("spokedns takeover --from-owner=renamed --stopped"+namespaceFlag), "to owner datacenter-1 now")
 }
 
 // childZoneAndEditedRole makes two mistakes that the running webhook cannot notice, and undoes them.
