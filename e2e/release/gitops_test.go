@@ -29,7 +29,7 @@ func (h *suite) gitOps() {
 	if applyAndReadKeys("second") != keys {
 		h.Error("the second Job has changed the keys")
 	}
-	h.kubectl(namespace, "delete", "statefulset,configmap,poddisruptionbudget,job,serviceaccount,role,rolebinding",
+	h.kubectl(namespace, "delete", "statefulset,configmap,poddisruptionbudget,job,networkpolicy,serviceaccount,role,rolebinding",
 		"--selector=app.kubernetes.io/part-of=spokedns")
 }
 
