@@ -210,7 +210,7 @@ func (s *spoke) patchStatus(object, status string) {
 // movesToNextCluster moves www from the cluster spoke-1, which publishes hub, to the cluster green, which publishes otherHub.
 // While both share the name, the cluster with the lowest priority number has its address in the answer.
 func (s *spoke) movesToNextCluster() {
-	const notShared = "evenWithoutAddress: true"                                  // the test inserts share after this setting
+	const notShared = "evenWithoutAddress: true"                           // the test inserts share after this setting
 	shareSetting := s.documented("docs/migrate/move.md", "`(share: .*?)`") // share: {mode: first, priority: 20}
 	sharedWithPriority := func(priority string) string {
 		return notShared + ", " + strings.Replace(shareSetting, "20", priority, 1)
