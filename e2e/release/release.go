@@ -160,8 +160,8 @@ func (e *Environment) StartServers(ctx context.Context) (err error) {
 	return err
 }
 
-// commandTimeout is longer than the five minutes for which helm and the tests' commands wait, so that those report their own error.
-const commandTimeout = 8 * time.Minute
+// commandTimeout is enough for make deploy on a new machine, which compiles first. Commands that wait report their own error earlier.
+const commandTimeout = 15 * time.Minute
 
 // Bounded runs a command with a deadline, so that one that waits forever fails its test long before the timeout of go test.
 func Bounded(ctx context.Context, run func(context.Context) (string, error)) (string, error) {
