@@ -28,7 +28,7 @@ type environment struct {
 }
 
 // zoneCount is the size of the zone pool. It must exceed what all tests need together.
-const zoneCount = 180
+const zoneCount = 190
 
 // sharedEnv is started by the first test that needs it, and stopped by TestMain.
 var sharedEnv struct {
