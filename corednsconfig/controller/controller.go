@@ -65,7 +65,7 @@ type Options struct {
 	Drift time.Duration
 	// Discover is the interval between listings of the clusters. 0: 30 s.
 	Discover time.Duration
-	// Settle is how long edits and other events are collected before they are handled together. 0: 500 ms.
+	// Settle is how long events are collected before they are handled together. 0: 500 ms.
 	Settle time.Duration
 }
 
@@ -90,7 +90,6 @@ type Controller struct {
 	orphans   map[string]struct{} // clusters whose membership in the central DNS is still to be ended
 	listed    time.Time           // when the clusters were last listed
 	selection string              // digest of the specs at the last listing
-	lastEdit  lastEdit
 }
 
 // New returns a Controller. The client reads DNSForwardings, possibly from a cache, and writes them.
@@ -167,9 +166,6 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	}
 	if err := c.addFinalizers(ctx, list.Items); err != nil {
 		return c.retryAfterError(err)
-	}
-	if quiet := c.lastEdit.quietFor(list.Items, time.Now()); quiet < c.opts.Settle {
-		return reconcile.Result{RequeueAfter: c.opts.Settle - quiet}, nil
 	}
 
 	c.read(list.Items)

@@ -138,8 +138,8 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	for _, fwd := range oldestFirst {
 		fwd.noteMovingZones(oldestFirst)
 		c.startNextRemovals(fwd, now)
-		if fwd.deleting() && !fwd.mayRemove(now) {
-			c.triggerReconcile() // poll until the grace period for renames has passed
+		if fwd.deleting() && !fwd.mayRemove(now) || fwd.awaitsHandover(now) {
+			c.triggerReconcile() // poll until handoverGrace has passed
 		}
 	}
 	c.markOrphans(now)

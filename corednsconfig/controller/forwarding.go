@@ -42,6 +42,7 @@ type forwarding struct {
 	previousSpec                *v1alpha1.DNSForwardingSpec // the last spec whose selectors were no mistake; nil if it is unknown
 	doubtfulUntil               time.Time                   // until then, further steps can show that the current selectors are a mistake
 	unmatched                   []unmatched                 // the parts of spec.clusterSelector that match no cluster
+	newestSeen                  time.Time                   // when this process first read the newest rules
 	deletionSeen                time.Time                   // when this process noticed that the object is being deleted
 	ruleRemoval, installRemoval removal
 }
@@ -119,7 +120,7 @@ func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
 func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 	isFirstRead := fwd.newest.Name == ""
 	isNew := !isFirstRead || newest.Name != fwd.written.Revision
-	fwd.newest = newest
+	fwd.newest, fwd.newestSeen = newest, time.Now()
 	fwd.revisions[newest.Name] = newest
 	for _, clusterStatus := range fwd.clusters {
 		// After a restart, a cluster without rules keeps the state from the status, such as Refused or Planned.
@@ -338,6 +339,9 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState, isBusy func(
 		fwd.stage = v1alpha1.StageRefused // some clusters are kept unchanged, because a selector matches nothing
 	}
 
+	if fwd.awaitsHandover(now) {
+		return nil
+	}
 	for _, i := range fwd.withoutOvertaking(next, members, clusters) {
 		clusterStatus := fwd.clusters[members[i]]
 		if isBusy(clusterStatus.Name) {

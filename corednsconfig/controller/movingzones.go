@@ -2,12 +2,30 @@ package controller
 
 import (
 	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
 // A zone can move between two DNSForwardings, whose rollouts reach a cluster in any order. Until the new one has written the zone, the
 // cluster keeps the rule of the former one. Neither rollout waits for the other, because two zones can move in opposite directions.
+
+// awaitsHandover reports whether the rollout must wait, because the spec has just dropped a zone that a cluster has. The edit that adds the
+// zone to another DNSForwarding can still follow.
+func (fwd *forwarding) awaitsHandover(now time.Time) bool {
+	if now.Sub(fwd.newestSeen) >= handoverGrace {
+		return false
+	}
+	specified := sets.New(zonesOf(fwd.newest)...)
+	for _, status := range fwd.clusters {
+		if !specified.HasAll(zonesOf(fwd.revisions[status.Revision])...) {
+			return true
+		}
+	}
+	return false
+}
 
 // noteMovingZones updates the rules that each cluster keeps for zones that have moved to other DNSForwardings.
 func (fwd *forwarding) noteMovingZones(all []*forwarding) {

@@ -53,24 +53,29 @@ func TestAZoneThatMovesIsNeverMissing(t *testing.T) {
 }
 
 func TestAZoneMovesAlthoughAReconciliationComesBetweenBothEdits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newFixture(t, numbered(1)...)
-		w.start(forwarding("a", "a.example", "moved.example"), forwarding("b", "b.example"))
-		time.Sleep(20*time.Minute + 10*time.Second)
+	for _, pause := range []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second} {
+		t.Run(pause.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newFixture(t, numbered(1)...)
+				w.start(forwarding("a", "a.example", "moved.example"), forwarding("b", "b.example"))
+				time.Sleep(20*time.Minute + 10*time.Second)
 
-		w.wake() // this event is handled after 500 ms
-		time.Sleep(450 * time.Millisecond)
-		w.change("a", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("a", "a.example").Spec })
-		time.Sleep(100 * time.Millisecond)
-		w.change("b", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("b", "b.example", "moved.example").Spec })
-		for step := range 60 {
-			time.Sleep(10 * time.Second)
-			if !strings.Contains(w.contents(), "moved.example") {
-				t.Fatalf("after %d steps, the cluster has %s", step, w.contents())
-			}
-		}
-		w.wantStates("b", "c000=Ready")
-	})
+				w.wake() // this event is handled after 500 ms
+				time.Sleep(450 * time.Millisecond)
+				w.change("a", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("a", "a.example").Spec })
+				time.Sleep(pause)
+				w.change("b", func(f *v1alpha1.DNSForwarding) { f.Spec = forwarding("b", "b.example", "moved.example").Spec })
+				for step := range 60 {
+					time.Sleep(10 * time.Second)
+					if !strings.Contains(w.contents(), "moved.example") {
+						t.Fatalf("after %d steps, the cluster has %s", step, w.contents())
+					}
+				}
+				w.wantStates("a", "c000=Ready")
+				w.wantStates("b", "c000=Ready")
+			})
+		})
+	}
 }
 
 func TestAMovingZoneGoesIfNobodySpecifiesIt(t *testing.T) {

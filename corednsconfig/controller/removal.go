@@ -8,8 +8,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// renameGrace is how long a deleted DNSForwarding removes nothing. Some tools rename an object by deleting it first.
-const renameGrace = 5 * time.Second
+// handoverGrace is how long zones stay after their DNSForwarding was deleted, or has dropped them. Tools write one object after the other,
+// so a DNSForwarding that takes over the zones can follow.
+const handoverGrace = 5 * time.Second
 
 // removal is the progress of removing the rules or external-dns from clusters. Like a rollout, it proceeds in steps of several clusters.
 // Finished clusters leave the status, so after a restart, the remaining ones begin with the first step again.
@@ -131,7 +132,7 @@ func (c *Controller) startedOutcome(r request) Outcome {
 // mayRemove reports whether a removal may start. In mode Plan, and with an invalid spec, only the deletion removes anything.
 func (fwd *forwarding) mayRemove(now time.Time) bool {
 	if fwd.deleting() {
-		return now.Sub(fwd.deletionSeen) >= renameGrace
+		return now.Sub(fwd.deletionSeen) >= handoverGrace
 	}
 	return fwd.applies()
 }
