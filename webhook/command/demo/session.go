@@ -51,7 +51,7 @@ type session struct {
 
 const (
 	fileInterval = 150 * time.Millisecond
-	// maxUnsettled is how often printing the table may be postponed because external-dns has not processed all changes.
+	// maxUnsettled is how often printing the table may be postponed because it is unknown whether external-dns has processed all changes.
 	maxUnsettled   = 5
 	maxQueries     = 32 // concurrent DNS queries
 	maxChangeLines = 10
@@ -121,7 +121,8 @@ func (s *session) follow(ctx context.Context) {
 			table, err := s.update(ctx)
 			unprintedUpdates++
 			isComplete := err == nil && s.settled()
-			if isComplete || unprintedUpdates > maxUnsettled {
+			isTransient := err == nil && s.isExternalDNSBehind()
+			if isComplete || unprintedUpdates > maxUnsettled && !isTransient {
 				unprintedUpdates = 0
 				s.printErrors("webhook", lines(err)...)
 				s.printChanges(table)
@@ -148,6 +149,12 @@ func (s *session) reloadChangedFiles(ctx context.Context) {
 // settled reports whether external-dns has processed all objects and rules.
 func (s *session) settled() bool {
 	return s.Current().Provider().Quiet(s.Watcher().Changes().Version)
+}
+
+// isExternalDNSBehind reports whether external-dns had not read a recent change of an object in its last synchronization. Names are then
+// held for a moment, which is not worth a table.
+func (s *session) isExternalDNSBehind() bool {
+	return len(s.Current().Provider().Knowledge().OutdatedHosts) > 0
 }
 
 // readManifests returns the objects of the manifests. If a file is invalid, its previous objects are returned.
