@@ -73,6 +73,18 @@ func TestKubeconfigsCanHaveTheirOwnNamespace(t *testing.T) {
 	}
 }
 
+// These sources store their kubeconfigs in namespaces that are not known in advance.
+func TestSomeSourcesReadAllSecretsDespiteTheSecretsNamespace(t *testing.T) {
+	for source, want := range map[string]bool{"Kubeconfig": false, "ClusterAPI": true, "OpenMCP": true} {
+		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml",
+			"--set", "secretsNamespace=clusters,sources={"+source+"}")
+		permissions := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig").Rules)
+		if got := slices.Contains(permissions, "get secrets. *"); got != want {
+			t.Errorf("%s: reads the Secrets of all namespaces: %t, want %t", source, got, want)
+		}
+	}
+}
+
 // The mode and the load gate determine whether corednsconfig may only read the cluster DNS, also write it, or also create pods.
 func TestPermissionsDependOnTheMode(t *testing.T) {
 	type abilities struct{ writes, creates, hasSecret bool }

@@ -132,3 +132,15 @@ func TestOldKubernetesIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// The rules in the CRDs of these two charts need Kubernetes 1.31.
+func TestAllChartsButTwoAcceptKubernetes129(t *testing.T) {
+	for _, chart := range chartNames(t) {
+		_, err := manifest(t, chartDir(t, chart), cases(t, chart)[0], "--kube-version", "v1.29.15")
+		wantRefused := chart == "corednsconfig" || chart == "zonecontroller"
+		isRefused := err != nil && strings.Contains(err.Error(), "chart requires kubeVersion")
+		if wantRefused && !isRefused || !wantRefused && err != nil {
+			t.Errorf("%s: on Kubernetes 1.29: %v, want refused: %t", chart, err, wantRefused)
+		}
+	}
+}

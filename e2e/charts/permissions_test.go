@@ -168,6 +168,18 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 	}
 }
 
+// SECURITY.md warns that the filter of external-dns is no restriction of the service account.
+func TestPermissionsApplyToAllNamespacesDespiteTheFilter(t *testing.T) {
+	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.namespace=shop")
+	for _, name := range []string{"dns:edge-webhook", "dns:edge-webhook:external-dns"} {
+		role := get[rbacv1.ClusterRoleBinding](r, "ClusterRoleBinding", name).RoleRef.Name
+		got := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", role).Rules)
+		if !slices.Contains(got, "list ingresses.networking.k8s.io *") {
+			t.Errorf("%s cannot list the Ingresses of all namespaces: %q", name, got)
+		}
+	}
+}
+
 // Pods often have credentials in their variables. external-dns reads pods and nodes only for some types of Services.
 func TestPermissionsDependOnTheServiceTypes(t *testing.T) {
 	for set, want := range map[string]struct{ pods, nodes bool }{

@@ -49,6 +49,7 @@ func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
 		{"no credential is given before etcd has authentication", l.waitsForSetup},
 		{"twenty clusters join", l.twentyJoin},
 		{"a credential writes only its own subdomain", l.writesOnlyOwnSubdomain},
+		{"only the cluster stores the key of its credential", l.storesKeyOnlyInCluster},
 		{"sources follow the APIs of a cluster", l.addsSources},
 		{"no subdomain is given twice", l.refusesSubdomains},
 		{"central-setup keeps the users, and refuses their zones", l.survivesSetup},
@@ -119,6 +120,32 @@ func (l landscape) wantDenied(credential map[string][]byte, subdomain string) {
 	l.Helper()
 	if err := l.Publish(credential, subdomain); !errors.Is(err, rpctypes.ErrPermissionDenied) {
 		l.Errorf("a write to %s: %v, want that it is denied", subdomain, err)
+	}
+}
+
+func (l landscape) storesKeyOnlyInCluster() {
+	east := l.members["east"]
+	partOfKey := strings.Split(string(l.credentialOf(east)["tls.key"]), "\n")[1] // the line after the header of PEM
+	holdersIn := func(api *stack.APIServer) (holders []string) {
+		secrets, err := api.Clientset.CoreV1().Secrets(metav1.NamespaceAll).List(l.Context(), metav1.ListOptions{})
+		l.Must(err)
+		for _, s := range secrets.Items {
+			if strings.Contains(fmt.Sprintf("%s", s.Data), partOfKey) {
+				holders = append(holders, "Secret "+s.Name)
+			}
+		}
+		configMaps, err := api.Clientset.CoreV1().ConfigMaps(metav1.NamespaceAll).List(l.Context(), metav1.ListOptions{})
+		l.Must(err)
+		for _, cm := range configMaps.Items {
+			if strings.Contains(fmt.Sprint(cm.Data), partOfKey) {
+				holders = append(holders, "ConfigMap "+cm.Name)
+			}
+		}
+		return holders
+	}
+	inCluster, atCenter := holdersIn(east.api), holdersIn(l.API)
+	if !slices.Equal(inCluster, []string{"Secret " + v1alpha1.CredentialSecret}) || len(atCenter) > 0 {
+		l.Errorf("the key is in %q of the cluster and in %q of the center, want only the cluster's credential", inCluster, atCenter)
 	}
 }
 

@@ -394,6 +394,18 @@ func TestServesAnotherPod(t *testing.T) {
 	if strings.Contains(r.log.String(), "hush") {
 		t.Error("the log shows the password")
 	}
+
+	// A certificate only encrypts: without a password, a client needs no login.
+	r = start(t, "--zone=example.org", "--backend=memory", "--no-kubernetes",
+		"--tls-cert-file="+filepath.Join(dir, "cert.pem"), "--tls-key-file="+filepath.Join(dir, "key.pem"))
+	resp, err := client.Get("https://" + r.protocol + "/")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		t.Errorf("with only a certificate: %d, want %d", resp.StatusCode, http.StatusOK)
+	}
 }
 
 func TestWarnsWhenAnybodyMayWrite(t *testing.T) {
