@@ -59,8 +59,9 @@ func TestRefusalAffectsOneRRset(t *testing.T) {
 	v4 := s.dnsrecord("shop", "zone", "A", "192.0.2.1")
 	v6 := s.dnsrecord("shop", "zone", "AAAA", "2001:db8::1")
 	mail := s.dnsrecord("shop", "zone", "MX", "10 mail."+s.zone+".")
-	s.create(s.dnszone("zone", s.zone), v4, mail)
+	s.create(s.dnszone("zone", s.zone), v4)
 	s.awaitCondition(v4, v1alpha1.Ready, "True Answered")
+	s.create(mail) // only now, because BIND would load it with a new zone
 	s.awaitCondition(mail, v1alpha1.Ready, "False Refused")
 
 	change(s, v4, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
