@@ -239,9 +239,9 @@ func TestARecordThatExternalDNSExcludesNeedsNoOwner(t *testing.T) {
 
 // An idle external-dns may not synchronize again for a minute.
 func TestTheFirstSynchronizationReportsARecordWithoutAnOwner(t *testing.T) {
-	for _, address := range []string{hubAddress, "198.51.100.7"} {
+	for value, typ := range map[string]string{hubAddress: "A", "198.51.100.7": "A", "shop.example.net": "CNAME"} {
 		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
-			manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Hour, Values: []string{address}}
+			manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: typ}, TTL: time.Hour, Values: []string{value}}
 			if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: manual}}); err != nil {
 				t.Fatal(err)
 			}
@@ -249,7 +249,7 @@ func TestTheFirstSynchronizationReportsARecordWithoutAnOwner(t *testing.T) {
 			if _, err := s.trySynchronize(t); err != nil {
 				t.Fatal(err)
 			}
-			check(t, "state with "+address, string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
+			check(t, "state with "+value, string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
 		})
 	}
 }

@@ -136,7 +136,6 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 	}
 
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
-	d.isUnowned = lacksOwner && c.snapshot.RRset(v, key) != nil
 	d.needsPrefix = lacksOwner && slices.Contains(v.Zones, e.DNSName) && apex.CannotOwn(c.registry, e.DNSName, v.Zones)
 	for _, s := range published {
 		switch {
@@ -148,6 +147,8 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 		}
 	}
 	if d.existing != nil {
+		existingKey := backend.Key{Name: key.Name, Type: d.existing.RecordType, SetID: setID}
+		d.isUnowned = lacksOwner && c.lacksOwner(v, existingKey)
 		return d, true
 	}
 
