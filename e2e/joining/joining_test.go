@@ -183,7 +183,7 @@ func (l landscape) survivesSetup() {
 	l.MustSetup()
 	l.Must(l.Publish(l.credentialOf(l.members["west"]), "west"))
 
-	l.List("west")
+	l.List("listed", "west") // without the first, the refused cluster of that name could join
 	if out, err := l.Setup(); err == nil || !strings.Contains(out, "outside the subdomain of the joined cluster west") {
 		l.Errorf("central-setup with the zone of a joined cluster: %v\n%s", err, out)
 	}

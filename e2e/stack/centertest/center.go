@@ -109,9 +109,9 @@ func (c *Center) Mount(dir string, files map[string][]byte) {
 	}
 }
 
-// List writes the configuration of the central DNS with one listed cluster.
-func (c *Center) List(cluster string) {
-	text := fmt.Sprintf(centralConfig, "{name: "+cluster+"}", c.dnsPort, c.EtcdURL(), c.Path("reader"))
+// List writes the configuration of the central DNS with these listed clusters.
+func (c *Center) List(clusters ...string) {
+	text := fmt.Sprintf(centralConfig, "{name: "+strings.Join(clusters, "}, {name: ")+"}", c.dnsPort, c.EtcdURL(), c.Path("reader"))
 	c.Must(os.WriteFile(c.Path("next.yaml"), []byte(text), 0o600))
 	c.Must(os.Rename(c.Path("next.yaml"), c.Path("central.yaml")))
 }
