@@ -247,6 +247,9 @@ data:
             secretFile: /etc/tsig/secret
       name: public
       rules:
+      - action: drop
+        match:
+          wildcard: true
       - action: rewrite
         match:
           ingressClasses:

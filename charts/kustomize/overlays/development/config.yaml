@@ -13,6 +13,7 @@ views:
         tsig: {name: externaldns, secretFile: /etc/tsig/secret}
     addresses: public # never a private address
     rules: # set the class of your public Ingresses, and your public Gateway
+      - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
       - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
       - {match: {gateways: [network/external]}, action: rewrite, target: hub}
       - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, keepAliases: true} # crd: DNSEndpoints

@@ -35,6 +35,12 @@ kind: Ingress
 metadata: {name: public-ingress, namespace: apps}
 spec: {ingressClassName: public, rules: [{host: public-ingress.example.org}]}
 ---
+# It would also answer for the private names.
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: wildcard, namespace: apps}
+spec: {ingressClassName: public, rules: [{host: "*.example.org"}]}
+---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: internal-ingress, namespace: apps}
