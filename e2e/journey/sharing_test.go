@@ -199,7 +199,9 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 		t.Errorf("a moment after its last heartbeat: %v\n%s", err, out)
 	}
 
-	// The survivor deletes an Ingress before it can know that the other cluster is gone. The name must still disappear.
+	// The survivor deletes an Ingress before it can know that the other cluster is gone. The name must still disappear, because two
+	// heartbeats are missing when the deletion is due. Without the pause, both would take 30 seconds, and either could come first.
+	time.Sleep(20 * time.Second)
 	survivor.remove(ingressAt("both", "203.0.113.2"))
 	dns.awaitNoRecords("both", "A")
 	dns.answers("again", "A", "203.0.113.2")
