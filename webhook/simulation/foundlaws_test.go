@@ -76,6 +76,13 @@ func missingInformationHistories() map[string]*history {
 	dropped.Name = "o2"
 	all := missingGatewayHistories()
 	maps.Copy(all, map[string]*history{
+		"a new process waits for no restore of an object that only a finalizer keeps": withoutRules().
+			withSources("traefik-proxy").
+			where(deletesSoon).
+			where(func(h *history) { h.Config.Rails.MaxDeleteShare = 0.5 }).
+			withObjects(ingress("o1", www, "10.1.0.2").ofKind("ingressroute")).
+			then(step{Wait: 12 * time.Second}, step{Delete: "o1", IsStuck: true}, step{Restart: true}),
+
 		"a record stays if its weighted form is refused": withoutRules().
 			where(func(h *history) { h.Installation.SetIDs = true }).
 			where(deletesSoon).

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // checkTwins compares a run with its twins. A twin repeats the run without something that must have no effect.
@@ -103,6 +104,8 @@ func (r *run) compareTimelines(twin *run, at name, check twinCheck) {
 			lastAgreed = now
 		case inRun == noRecords && twin.blocksLeftover(at, now): // only the twin has synchronized during a brief mass deletion
 			lastAgreed = now
+		case r.onlyTwinAwaitsRestore(twin, at, now):
+			lastAgreed = now
 		case check.property == independence && r.hasJustRestarted(now): // the new process waits for the server again
 			lastAgreed = now
 		case now-lastAgreed > tolerance && !r.hadException(check.property, at, lastAgreed, now):
@@ -136,6 +139,26 @@ func (r *run) blocksLeftover(at name, from time.Duration) bool {
 		isRequested = isRequested && m.start > from || len(m.wanted.records[at]) > 0
 	}
 	return !isRequested && r.mayBeBlocked(at)
+}
+
+// onlyTwinAwaitsRestore reports whether a twin keeps the records of a deleted object since a restart, while the run has the settled ones.
+// A finalizer shows the new process that the object was deleted. Without it, the object may still be restored (docs/design/records.md).
+func (r *run) onlyTwinAwaitsRestore(twin *run, at name, when time.Duration) bool {
+	hasHost := func(o object) bool { return slices.Contains(o.hosts(), at.host) }
+	kept := twin.recordsAt(at, when)
+	var isAwaited bool
+	var settledRecords records
+	for i, m := range r.moments {
+		if m.start > when {
+			break
+		}
+		settledRecords = m.actual.records[at]
+		onlyRunSeesObject := slices.ContainsFunc(m.stuck, hasHost) && !slices.ContainsFunc(twin.moments[i].stuck, hasHost)
+		if m.Restart && onlyRunSeesObject && when < m.start+view.RestoreTime+r.reactionTime() {
+			isAwaited = isAwaited || len(kept) > 0 && kept.String() == twin.recordsAt(at, m.start).String()
+		}
+	}
+	return isAwaited && r.recordsAt(at, when).String() == settledRecords.String()
 }
 
 func (r *run) hasJustRestarted(when time.Duration) bool {
