@@ -17,7 +17,10 @@ const convergenceTime = 5 * time.Minute
 // stopped. Caches expire early, so that a history need not wait for them.
 func (f *fleet) checkConvergence(ctx context.Context) {
 	for _, s := range f.spokes {
-		f.deleteFormerHeartbeats(s)
+		f.deleteHeartbeats(s.formerHeartbeats)
+		if f.hasNameOfUnseenObject(s) { // it may be a copy's (docs/design/clusters.md). All other names must go despite these heartbeats
+			f.deleteHeartbeats(s.heartbeatsOfCopies)
+		}
 		if state := s.state(); !state.works() || state.loadBalancer == loadBalancerLost || f.Settings.LowLimit {
 			state.unlimited = f.Settings.LowLimit
 			s.enter(ctx, state.after(fleetStep{Reconnect: true, LoadBalancer: loadBalancerBack}))

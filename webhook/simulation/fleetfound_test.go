@@ -128,6 +128,11 @@ func ownerHistories() map[string]*fleetHistory {
 	exclusive := fleetSettings{Exclusive: true, Heartbeat: true}
 	inBothViews := &app{Host: www, Class: bothViews}
 	return map[string]*fleetHistory{
+		"a name whose object was deleted during a restart goes when the heartbeat of a copy ends": {
+			Settings: fleetSettings{Heartbeat: true},
+			Spokes:   []spokeSettings{{Name: green, Apps: []app{*inBothViews}}},
+			Steps:    []fleetStep{{In: green, Stop: true, Delete: www, Start: true}, {In: green, Copy: true}},
+		},
 		"the owners are read again for a second view": {
 			Settings: fleetSettings{Exclusive: true},
 			Spokes:   []spokeSettings{{Name: green, Cached: true, Apps: []app{{Host: challenge}}}, withWWW(blue, shareUnset)},

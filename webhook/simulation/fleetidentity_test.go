@@ -33,13 +33,41 @@ func (f *fleet) rebuild(s *spoke) {
 // then have treated its records there as those of another cluster.
 func (s *spoke) hasFormerHeartbeat(server int) bool { return len(s.formerHeartbeats[server]) > 0 }
 
-// deleteFormerHeartbeats deletes the heartbeats of a rebuilt cluster's predecessor by hand, so that a history need not wait for an hour.
-func (f *fleet) deleteFormerHeartbeats(s *spoke) {
-	for server, former := range s.formerHeartbeats {
-		for _, r := range former {
+// deleteHeartbeats deletes the heartbeats of a predecessor or of a stopped copy by hand, so that a history need not wait for an hour.
+func (f *fleet) deleteHeartbeats(byServer [fleetServers]records) {
+	for server, heartbeats := range byServer {
+		for _, r := range heartbeats {
 			f.zones.servers[server].Remove(parentZone, r.Key)
 		}
 	}
+}
+
+// hasNameOfUnseenObject reports whether a cluster has a name whose object is gone, and may never have been seen by its running webhook.
+func (f *fleet) hasNameOfUnseenObject(s *spoke) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for at, stored := range f.stored {
+		if stored.has(s.Name) && !s.state().hasApp(at.host) && !s.hasSeenFormerApp(at.host) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s spokeState) hasApp(host string) bool {
+	return slices.ContainsFunc(s.apps, func(a app) bool { return a.Host == host })
+}
+
+// hasSeenFormerApp reports whether the running webhook has certainly synchronized an earlier state with an object for a host.
+func (s *spoke) hasSeenFormerApp(host string) bool {
+	all := s.allStates()
+	for i, state := range all[:len(all)-1] {
+		wasProcessed := state.works() && all[i+1].since.Sub(state.since) >= spokeReactionTime
+		if wasProcessed && !state.since.Before(s.startedAt) && state.hasApp(host) {
+			return true
+		}
+	}
+	return false
 }
 
 // runCopy runs a cluster with the owner ID of a working one, for longer than all delays of a deletion. Its users make its objects
@@ -60,12 +88,21 @@ func (f *fleet) runCopy(ctx context.Context, original *spoke) {
 	for i := range internal {
 		internal[i].Class = ""
 	}
+	var before [fleetServers]records
+	for server := range fleetServers {
+		before[server] = f.heartbeatsOf(original, server)
+	}
 	for _, apps := range [][]app{cloned, internal, nil} {
 		second.enter(ctx, spokeState{share: original.state().share, apps: apps})
 		f.wait(spokeReactionTime)
 	}
 	f.wait(newZoneDelay)
 	second.stop()
+	for server := range fleetServers {
+		isOld := func(r backend.RRset) bool { return before[server].valuesOf(r.Name, r.Type) != nil }
+		ofCopy := slices.DeleteFunc(f.heartbeatsOf(original, server), isOld)
+		original.heartbeatsOfCopies[server] = append(original.heartbeatsOfCopies[server], ofCopy...)
+	}
 }
 
 // appsInBothViews returns the objects for which a cluster alone has the requested records in both views, so a copy need not write them.

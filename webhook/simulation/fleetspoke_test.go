@@ -18,6 +18,8 @@ type spoke struct {
 	identity string // the UID of namespace kube-system
 	// formerHeartbeats are those that the cluster wrote before it was rebuilt.
 	formerHeartbeats [fleetServers]records
+	// heartbeatsOfCopies are those that clusters with a copy of its owner ID have left behind.
+	heartbeatsOfCopies [fleetServers]records
 	// releasedAt is when it last deleted its records of a host. The views of one synchronization are written in any order.
 	releasedAt      map[string]time.Time
 	startedAt       time.Time // of the webhook
