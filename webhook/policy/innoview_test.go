@@ -91,6 +91,9 @@ func TestAnAnnotationThatCannotBeMetLeavesAnInternalName(t *testing.T) {
 		"a new name is not published": {"nginx-internal", "public", false, nil, nil},
 		"except in a local view":      {"nginx-internal", "public", true, nil, eps(published("10.0.0.1", "internal"))},
 		"a public name goes":          {"nginx", "internal", false, eps(published("203.0.113.10", "public")), nil},
+		"a public answer does not turn into a private one": {
+			"nginx-internal", "public", false, eps(published("203.0.113.10", "internal")), nil,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := splitHorizon()

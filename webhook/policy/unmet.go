@@ -66,13 +66,24 @@ func (req *requestInView) mayBePublished() bool {
 
 // staysInternal reports whether the view may continue to publish the object, and then gives it an internal answer.
 func (req *requestInView) staysInternal() bool {
-	mayExist := req.host.run.isLocal(req.view.name) || len(req.host.published(req.view)) > 0
+	mayExist := req.host.run.isLocal(req.view.name) || req.hasInternalAnswer()
 	return mayExist && req.mayBePublished() && req.isInternal(&req.ruleOutcomes(maybe, nil)[0])
+}
+
+// hasInternalAnswer reports whether the view already has an internal answer to keep. Any other one would be replaced by an address that
+// the annotations have kept out of the view so far.
+func (req *requestInView) hasInternalAnswer() bool {
+	if req.claim.OnlyBeside(req.host.name) { // records such as TXT do not show for whom they are meant
+		return len(req.host.published(req.view)) > 0
+	}
+	return slices.ContainsFunc(req.host.publishedAddresses(req.view), func(published *endpoint.Endpoint) bool {
+		return slices.ContainsFunc(published.Targets, req.view.addresses.allowsAsInternal)
+	})
 }
 
 // isInternal reports whether the answer of an outcome is evidently not meant for the Internet.
 func (req *requestInView) isInternal(o *outcome) bool {
-	if allowed := &req.view.addresses; allowed.private && !allowed.public {
+	if req.view.addresses.isPrivate() {
 		return true
 	}
 	values := req.knownTargets()
@@ -83,7 +94,14 @@ func (req *requestInView) isInternal(o *outcome) bool {
 			values = append(values, published.Targets...)
 		}
 	}
-	return slices.ContainsFunc(values, func(value string) bool { return isPrivate(value) && req.view.addresses.allows(value) })
+	return slices.ContainsFunc(values, req.view.addresses.allowsAsInternal)
+}
+
+func (s *addressSet) isPrivate() bool { return s.private && !s.public }
+
+// allowsAsInternal reports whether a value is in the set, and evidently not meant for the Internet.
+func (s *addressSet) allowsAsInternal(value string) bool {
+	return s.allows(value) && (s.isPrivate() || isPrivate(value))
 }
 
 // hasUnknownViews reports whether the name is held in the view, because the views of the object are unknown. A local view cannot hold a

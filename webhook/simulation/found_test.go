@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -250,6 +251,20 @@ func viewHistories() map[string]*history {
 			withObjects(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
 				step{Put: new(ingress("o2", shop, "10.1.1.2")), Wait: time.Second}),
+
+		"a target that a view no longer allows is not replaced by the object's address": withoutRules().
+			withView("internal").
+			where(func(h *history) { h.Installation.DomainFilter = &zonesource.DomainFilter{Include: []string{childZone}} }).
+			withSources("crd").
+			withObjects(ingress("o1", www, "10.1.0.2").ofKind("crd").annotated("webhook-target", "hub")).
+			reloads(defaultStepWait, func(c *configuration) { c.Views[1].Addresses = []string{"10.1.0.0/16"} }),
+
+		"a translated address is not replaced by the object's own when the view becomes private": withoutRules().
+			where(func(h *history) {
+				h.Config.Targets["hub"] = policy.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.0.0/24"}}
+			}).
+			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-target", "hub")).
+			reloads(defaultStepWait, func(c *configuration) { c.Views[0].Name, c.Views[0].Addresses = "lab", []string{"private"} }),
 	}
 }
 
