@@ -367,7 +367,7 @@ func (r *run) hasPausedObjectWithoutAddress(at name) bool {
 	})
 }
 
-// followsTarget reports whether a kept name has the address of a target, which is the case if none of its values belongs to an object.
+// followsTarget reports whether a kept name has the address of a target, which is the case if no rewritten value belongs to an object.
 func (r *run) followsTarget(at name) bool {
 	timeline := r.timelines[at]
 	existedBeforeLastChange := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
@@ -375,7 +375,23 @@ func (r *run) followsTarget(at name) bool {
 		return false
 	}
 	isKept := r.awaitsDeletionOrSynchronization(at) || r.isIncomplete(at)
-	return isKept && !r.hasAddressOfAnyObject(at)
+	before, after := timeline[len(timeline)-2].records, timeline[len(timeline)-1].records
+	return isKept && !r.hasAddressOfAnyObject(r.withoutKeptIPv6(at, before, after))
+}
+
+// withoutKeptIPv6 returns the values of a name after a change, without the IPv6 addresses that keepIPv6 has left unchanged beside others.
+func (r *run) withoutKeptIPv6(at name, before, after records) []string {
+	keepsIPv6 := func(v viewSettings) bool {
+		return v.Server == at.server && slices.ContainsFunc(v.Rules, func(rule policy.Rule) bool { return rule.KeepIPv6 })
+	}
+	isUnchangedIPv6 := func(value string) bool {
+		return strings.Contains(value, ":") && slices.Contains(before.values(), value)
+	}
+	others := slices.DeleteFunc(after.values(), isUnchangedIPv6)
+	if len(others) == 0 || !r.inRecentMoment(func(m moment) bool { return slices.ContainsFunc(m.config.Views, keepsIPv6) }) {
+		return after.values()
+	}
+	return others
 }
 
 // awaitsDeletionOrSynchronization reports whether a name has recently had no settled address, or another decision by the same rules.
@@ -391,9 +407,8 @@ func (r *run) wasJustReloaded() bool {
 	return slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
 }
 
-// hasAddressOfAnyObject reports whether a name has a value that is an object's own address somewhere in the history.
-func (r *run) hasAddressOfAnyObject(at name) bool {
-	values := r.recordsAt(at, r.elapsed()).values()
+// hasAddressOfAnyObject reports whether one of the values is an object's own address somewhere in the history.
+func (r *run) hasAddressOfAnyObject(values []string) bool {
 	isPublished := func(address string) bool { return slices.Contains(values, address) }
 	hasPublishedAddress := func(o object) bool { return slices.ContainsFunc(o.Addresses, isPublished) }
 	return slices.ContainsFunc(r.moments, func(m moment) bool { return slices.ContainsFunc(m.objects, hasPublishedAddress) })

@@ -265,6 +265,15 @@ func viewHistories() map[string]*history {
 			}).
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-target", "hub")).
 			reloads(defaultStepWait, func(c *configuration) { c.Views[0].Name, c.Views[0].Addresses = "lab", []string{"private"} }),
+
+		"a kept name follows its target beside the IPv6 address of its object": withRules(
+			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true}).
+			where(hubFollows("pair", &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2})).
+			where(func(h *history) { h.Installation.SlowInterval = true }).
+			withSources("crd").
+			withObjects(ingress("o1", www, "2001:db8:1::1").ofKind("crd")).
+			then(step{Put: new(wwwWithoutAddress("o1").ofKind("crd")), Wait: 12 * time.Second},
+				step{Move: &move{"pair", []string{"203.0.113.41", "203.0.113.43"}}}),
 	}
 }
 
