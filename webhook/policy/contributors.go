@@ -29,6 +29,8 @@ func (req *requestInView) contributes(recs []rec) bool {
 		return req.hasSetID(&recs[0]) || recs[0].setID == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
+	case req.isOfConfiguration(): // it requests no set identifier, so a record with one is that of an object
+		return recs[0].setID == ""
 	case req.isLabelOnly(): // only its name is known, so nothing rules it out
 		return true
 	case req.isReportedWithOtherSetID(recs):

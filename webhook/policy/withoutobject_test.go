@@ -51,3 +51,11 @@ func TestAListedHostIsRequestedOnceAndIgnoresRulesForObjects(t *testing.T) {
 	got := adjust(t, s.configuration(t), policy.Facts{}, listed...).Endpoints
 	same(t, got, eps(ep("www.example.org A 203.0.113.10", from("config/hosts"))))
 }
+
+func TestAListedHostDoesNotPublishTheSetIdentifierOfADroppedObject(t *testing.T) {
+	s := situation{rules: dropB + ", {match: {hosts: [www.example.org]}, action: rewrite, target: hub, evenWithoutObject: true}"}
+	facts := policy.Facts{Claims: objects(annotated(ingress("b/www", "nginx", wwwHost, "10.0.0.2"), newer+"set-identifier", "blue"))}
+	listed, dropped := ep("www.example.org A", from("config/hosts")), ep("www.example.org A 10.0.0.2", id("blue"), from("ingress/b/www"))
+	got := adjust(t, s.configuration(t), facts, listed, dropped).Endpoints
+	same(t, got, eps(ep("www.example.org A 203.0.113.10", from("config/hosts"))))
+}

@@ -395,5 +395,18 @@ func excludedHistories() map[string]*history {
 		"the default target of a dropped object is not published for one without an address": withoutRules().
 			where(forcesDefaultTarget).
 			withObjects(wwwWithoutAddress("o1"), ingress("o2", www, "10.1.0.2").excluded()),
+
+		"the set identifier of a refused object is not published for a listed host": withRules(toHubEvenWithoutObject(www)).
+			where(func(h *history) {
+				h.Exclusion, h.Installation.SlowInterval = byRefusal, true
+				h.Config.Targets["hub"] = policy.Target{
+					Static: []string{"203.0.113.31", "203.0.113.32"}, Check: &policy.Check{TCP: 80, Every: 4 * time.Second, Failures: 1},
+				}
+			}).
+			withSources("gateway-httproute").
+			withObjects(routeOn("inner").annotated("webhook-weight", "1000")).
+			then(forAMinute(step{Put: new(object{
+				Name: "o2", Kind: "httproute", Namespace: excludedNamespace, Hosts: []string{www}, Gateways: []string{"inner"},
+			}.annotated("set-identifier", "blue").excluded())})),
 	}
 }
