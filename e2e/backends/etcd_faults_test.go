@@ -68,7 +68,7 @@ func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 // If etcd dies during an apply, each unit is written completely or not at all. The next apply writes the rest.
 func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{})
-	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Timeout: time.Second})
+	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
 	requireEmptyEtcdZone(t, b)
 	changes, want := etcdHosts(5000)
 	client, err := e.Client()
