@@ -172,6 +172,14 @@ func TestEachCauseHasOneLine(t *testing.T) {
 			func(w *webhook) { w.addName("a.org", status.Waiting, report.Pending, "unmanaged type") },
 			[]string{"warn names[]: a.org of ingress/shop/a: pending"},
 		},
+		"a name without an object, and so without an Event, has the same cause as another one": {
+			func(w *webhook) {
+				w.addName("a.org", status.LeftAlone, report.LeftAlone, "no ownership record")
+				w.addName("b.org", status.LeftAlone, "", "no ownership record")
+				w.rows[len(w.rows)-1].Object = claim.Ref{}
+			},
+			[]string{"warn names[]: 2 names, such as "},
+		},
 		"names are missing": {
 			func(w *webhook) {
 				for _, host := range []string{"a.org", "b.org", "c.org"} {

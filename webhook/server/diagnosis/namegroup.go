@@ -34,20 +34,24 @@ func (g *nameGroup) key() string {
 		reasons[i] = place.ReplaceAllString(reasons[i], "")
 	}
 	slices.Sort(reasons)
-	return fmt.Sprint(g.Status, row.Reason, slices.Compact(reasons))
+	return fmt.Sprint(g.Status, g.reason(), slices.Compact(reasons))
 }
 
-// isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
-func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool {
+// reason returns the reason that belongs to the state of the names, or otherwise that of the example's Event. A name without an object has
+// no Event, and the most important Event can be about another view than the state.
+func (g *nameGroup) reason() report.Reason {
 	ofState := map[status.State]report.Reason{
 		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
 		status.LeftAlone: report.LeftAlone,
 	}
-	// A name without an object has no Event, and the most important Event can be about another view than the state. A problem is not the
-	// cause if the state has another one.
-	kind, ofName := p.Kind.Definition(), cmp.Or(ofState[g.example.State], g.example.Reason)
-	isReason := func(reason string) bool {
-		return reason == string(ofName) || kind.IsSummary && reason == string(g.example.Reason)
+	return cmp.Or(ofState[g.example.State], g.example.Reason)
+}
+
+// isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
+func (g *nameGroup) isAffectedBy(p problem.Problem, all []problem.Problem) bool {
+	kind := p.Kind.Definition()
+	isReason := func(reason string) bool { // a problem is not the cause if the state has another one
+		return reason == string(g.reason()) || kind.IsSummary && reason == string(g.example.Reason)
 	}
 	isHere := func(p problem.Problem) bool {
 		in := g.example.In(p.View)
