@@ -1,6 +1,7 @@
 package uses_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -75,6 +76,12 @@ func (s *suite) beginDynamicDNS() func(*suite) {
 	expectUnchanged(s, ipv6)
 	s.find(s.spokedns(example, "doctor"), `WARN .* AAAA record that has no owner.* delete it`)
 	gandi.Remove("dynamic.example", ipv6.Name, ipv6.Type)
+	s.eventually(func(context.Context) error { // doctor reports the webhook's last listing
+		if report := s.spokedns(example, "doctor"); strings.Contains(report, "AAAA record") {
+			return fmt.Errorf("after the deletion: %s", report)
+		}
+		return nil
+	})
 	s.expectQuiet(example, "webhook")
 	address.Store(second)
 
