@@ -172,8 +172,9 @@ func TestDeletionLimit(t *testing.T) {
 			time.Sleep(2 * awaitRecords)
 			w.want(30, true)
 			w.create(numbered(0, 27)...)
+			time.Sleep(2 * awaitRecords)
 			w.want(30, true)
-			time.Sleep(limit.AwaitRest)
+			w.confirm()
 			w.want(27, false)
 		},
 		"a restore lacks the ConfigMaps": func(w crowdedFixture) {

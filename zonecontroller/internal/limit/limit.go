@@ -15,8 +15,6 @@ const (
 	Always = 20
 	// Gap is the pause after which a loss no longer counts together with the previous ones.
 	Gap = time.Minute
-	// AwaitRest is how long the last few RRsets of a block stay after the others were requested again.
-	AwaitRest = time.Hour
 )
 
 // Keys is a set of RRsets.
@@ -32,8 +30,7 @@ func Exceeds(lost, total int) bool { return lost > Always && 2*lost > total }
 
 // Block is the part of a State that must survive a restart. It is zero if nothing is blocked.
 type Block struct {
-	ID   string `json:"id"`   // a confirmation names it, so that it does not apply to later losses
-	Size int    `json:"size"` // the most RRsets that it has held
+	ID string `json:"id"` // a confirmation names it, so that it does not apply to later losses
 }
 
 // State is what the limit remembers about a zone. A new process starts with the Block alone, and holds all that is unrequested then.
@@ -41,8 +38,7 @@ type State struct {
 	Block
 	Held Keys // unrequested RRsets that stay
 
-	changedAt time.Time // when Held last changed
-	series    series
+	series series
 }
 
 // series are losses that follow each other within Gap.
@@ -62,9 +58,11 @@ type Input struct {
 }
 
 // Next returns the state after an input. The caller deletes the unrequested RRsets that are not in Held. No argument is changed.
+//
+// An RRset stays held until it is requested or confirmed, however few are left: a restore may have missed it.
 func (s State) Next(in Input) State {
 	if s.ID != "" && s.Held == nil {
-		s.Held, s.changedAt = in.Unrequested, in.Now
+		s.Held = in.Unrequested
 	}
 	held, fresh := Keys{}, Keys{}
 	for key := range in.Unrequested {
@@ -74,16 +72,12 @@ func (s State) Next(in Input) State {
 			fresh[key] = true
 		}
 	}
-	if len(held) != len(s.Held) {
-		s.changedAt = in.Now
-	}
 	s.Held = held
 
 	if in.Now.Sub(s.series.last) > Gap {
 		s.series = series{}
 	}
-	isConfirmed := s.ID != "" && in.Confirmed == s.ID
-	if due := s.Due(); s.ID != "" && (isConfirmed || len(held) == 0 || !due.IsZero() && !in.Now.Before(due)) {
+	if s.ID != "" && (in.Confirmed == s.ID || len(held) == 0) {
 		s = State{Held: Keys{}}
 	}
 	if len(fresh) == 0 {
@@ -102,16 +96,7 @@ func (s State) Next(in Input) State {
 		s.ID, s.series.isBlocked = strconv.FormatInt(in.Now.UnixMilli(), 36), true
 	}
 	maps.Copy(s.Held, fresh)
-	s.Size, s.changedAt = max(s.Size, len(s.Held)), in.Now
 	return s
-}
-
-// Due returns when the block ends by itself, or zero. It does so if most of its RRsets are requested again, and only a few are left.
-func (s State) Due() time.Time {
-	if len(s.Held) == 0 || len(s.Held) > Always || 2*len(s.Held) >= s.Size {
-		return time.Time{}
-	}
-	return s.changedAt.Add(AwaitRest)
 }
 
 // with returns the series with further losses, or a new one if all earlier losses are undone.
