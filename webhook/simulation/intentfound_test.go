@@ -139,6 +139,9 @@ func intentHistories() map[string]*intentHistory {
 			h.Workloads = append(h.Workloads, workload{Name: "forum", Kind: "ingress", Namespace: "a", HiddenBy: byLabel})
 			h.Steps[1].Workloads = append(h.Steps[1].Workloads, "forum")
 		}),
+		"filtered names are confirmed together with an edit that excludes them": sixIngresses(editing(privateTarget),
+			intent{Action: filterOut, Workloads: []string{"grafana", "careers", "support", "wiki"}}, confirmAll, restart).
+			where(func(h *intentHistory) { h.Installation.StateLease = true }),
 		"a Service becomes a ClusterIP": sixIngresses(toClusterIP).where(hasOneService),
 		"a blocked ClusterIP is paused and resumed": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP,
 			intent{Action: pause, Workloads: []string{"wiki"}, Wait: long}, intent{Action: resume, Workloads: []string{"wiki"}}).

@@ -55,6 +55,9 @@ func decideAlone(record *Record, objects []Object) Finding {
 	case record.IsUnreported && mayBeRequested(record, objects):
 		return Finding{Cause: Held, Reason: "external-dns has not reported its objects yet"}
 	case isExcluded:
+		if slices.ContainsFunc(objects, Object.isOwnAndFiltered) {
+			exclusion.AlsoApplies = Filtered
+		}
 		return exclusion
 	case record.IsStateless && record.Replacement != ReplacementRequested:
 		return Finding{Cause: NoObjectLeft, Ground: Gone, Reason: cmp.Or(record.Refusal, kept.Reason)}
@@ -205,6 +208,11 @@ func excludedValues(record *Record, objects []Object) (values []string) {
 func (o Object) keeps() bool {
 	isPublished := o.State == Reported && o.Result == Wanted
 	return isPublished || o.causeToKeep() != NoObjectLeft
+}
+
+// isOwnAndFiltered reports whether the record was published for the object, and external-dns no longer selects it.
+func (o Object) isOwnAndFiltered() bool {
+	return o.Own && (o.State == Omitted || o.State == FilteredOut)
 }
 
 // isOwnAndSelected reports whether the record was published for the object, and nothing suggests that another external-dns has done that.

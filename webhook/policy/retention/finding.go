@@ -11,6 +11,7 @@ import (
 type Finding struct {
 	Cause        Cause
 	Ground       Ground
+	AlsoApplies  Ground    // a second ground, which an exclusion takes precedence over; or Undecided
 	Reason       string    // the cause, for users
 	Object       claim.Ref // the object that is the cause, if there is one
 	Suspicion    string    // describes the edit of the configuration that is the cause, if it looks like a mistake

@@ -28,8 +28,9 @@ func (c Confirmation) IsNeededFor(v Verdict) bool {
 // coversDeletion reports whether the confirmation applies to a deletion of its name. To agree to the deletion of another cluster's
 // record is more than to agree to the deletion.
 func (c Confirmation) coversDeletion(v Verdict) bool {
-	return c.Covers(v.GroundText(), v.GroundSince) || c.Covers(groundText(v.Ground, retention.OtherCluster), v.GroundSince) ||
-		v.HasMoved && c.Covers(movedGround, v.GroundSince)
+	covers := func(ground string) bool { return c.Covers(ground, v.GroundSince) }
+	return covers(v.GroundText()) || covers(groundText(v.Ground, retention.OtherCluster)) || covers(groundText(v.AlsoApplies, v.Cause)) ||
+		v.HasMoved && covers(movedGround)
 }
 
 const movedGround = "moved" // see retention.Finding.HasMoved
@@ -52,8 +53,9 @@ func groundText(ground retention.Ground, cause retention.Cause) string {
 // groundSinceBy returns Verdict.GroundSince in Unix nanoseconds, or 0 if this process has seen nothing else of the record.
 func (d *Candidate) groundSinceBy(before *recordState, now time.Time) int64 {
 	ground := d.finding.Ground
+	stillApplies := before.ground == ground || before.ground == d.finding.AlsoApplies
 	switch {
-	case before.ground != ground && before.ground != retention.Undecided && ground != retention.Undecided:
+	case !stillApplies && before.ground != retention.Undecided && ground != retention.Undecided:
 		return now.UnixNano()
 	case ground != retention.Gone || d.Record.GivenUpAt.IsZero():
 		return before.changed
