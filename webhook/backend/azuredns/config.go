@@ -32,7 +32,7 @@ type Config struct {
 	Timeout    time.Duration `yaml:"timeout"    name:"timeout"     help:"Longest wait for one answer." default:"10s"`
 	DefaultTTL time.Duration `yaml:"defaultTTL" name:"default-ttl" help:"TTL of records that specify none." default:"5m"`
 	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
-	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
+	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long the list of zones is used again. By default, 5m to discover zones, and 20m for a known zone." placeholder:"TIME"`
 
 	// The default rate limits are Azure Resource Manager's for one principal and subscription: buckets of 250 reads, 200 writes and 200
 	// deletes, refilled by 25, 10 and 10 a second ("Understand how Azure Resource Manager throttles requests"). Its buckets begin to fill half

@@ -22,7 +22,7 @@ type Config struct {
 	BatchSize       int             `yaml:"batchSize"       name:"batch-size"       help:"Most additions, and as many deletions, in one change: the project's quota." default:"1000"`
 	Timeout         time.Duration   `yaml:"timeout"         name:"timeout"          help:"Longest wait for one answer." default:"30s"`
 	Cache           time.Duration   `yaml:"cache"           name:"cache"            help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
-	ZoneCache       time.Duration   `yaml:"zoneCache"       name:"zone-cache"       help:"How long a found zone is remembered." default:"5m"`
+	ZoneCache       time.Duration   `yaml:"zoneCache"       name:"zone-cache"       help:"How long the list of zones is used again. By default, 5m to discover zones, and 20m for a known zone." placeholder:"TIME"`
 	DefaultTTL      time.Duration   `yaml:"defaultTTL"      name:"default-ttl"      help:"TTL of records that specify none." default:"5m"`
 }
 

@@ -37,7 +37,7 @@ type Config struct {
 
 	DefaultTTL time.Duration `yaml:"defaultTTL" name:"default-ttl" help:"TTL of records that specify none." default:"5m"`
 	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
-	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
+	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long the list of zones is used again. By default, 5m to discover zones, and 20m for a known zone." placeholder:"TIME"`
 
 	RequestsPerSecond int           `yaml:"requestsPerSecond" name:"requests-per-second" help:"Most requests a second; AWS grants an account 10." default:"5"`
 	Attempts          int           `yaml:"attempts"          name:"attempts"            help:"Attempts at a request that is throttled or fails." default:"5"`

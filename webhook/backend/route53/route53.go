@@ -61,7 +61,7 @@ func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Ba
 		return nil, err
 	}
 
-	a := &account{config: c, client: client, log: log, tags: listing.New[map[string]map[string]string](c.ZoneCache)}
+	a := &account{config: c, client: client, log: log, tags: listing.New[map[string]map[string]string](hosted.DiscoveryTime(c.ZoneCache))}
 	a.Zones = hosted.NewZones(c.ZoneCache, a.listZones, a.choose)
 	a.forms = forms{c, a.isPrivate}
 	ops := hosted.Ops{List: "route53: list", Apply: opUpdate}

@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -11,12 +12,24 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
+// How long a list of zones is used again without the setting zoneCache. Users wait for a new zone, but a known one is rarely replaced, and
+// the next request to that zone shows it.
+const (
+	discoveryTime = 5 * time.Minute
+	knownZoneTime = 20 * time.Minute
+)
+
+// DiscoveryTime returns how long a new zone can go unnoticed. cache is the setting zoneCache, or 0.
+func DiscoveryTime(cache time.Duration) time.Duration { return cmp.Or(cache, discoveryTime) }
+
 // Zones finds zones of type Z by their names, in cached lists of type L. A service can have several lists, for example one for each
 // project.
 type Zones[Z, L any] struct {
 	choose func(ctx context.Context, name string, list func(id string) (L, error)) (Z, error)
 	read   func(ctx context.Context, id string) (L, error)
 	lists  *listing.Cache[numbered[L]]
+
+	listTime time.Duration // how long List uses a list after it has arrived
 
 	clock  atomic.Int64 // logical clock, because two events can have the same time
 	oldest atomic.Int64 // lists that were requested before this value of clock are not used
@@ -29,6 +42,7 @@ type Zones[Z, L any] struct {
 type numbered[L any] struct {
 	list      L
 	requested int64
+	received  time.Time
 }
 
 // NotListed is the error that the choose function of NewZones returns for a missing zone that newer lists could contain.
@@ -37,17 +51,18 @@ type NotListed struct{ Err error }
 // Error implements error.
 func (e *NotListed) Error() string { return e.Err.Error() }
 
-// NewZones returns Zones that choose a zone from lists. A list is read again when it is older than cache, or up to a quarter earlier,
-// so that clusters that start together do not read at the same time.
+// NewZones returns Zones that choose a zone from lists. A list is read again when it is older than cache, which is the setting zoneCache
+// or 0. That happens up to a quarter earlier, so that clusters that start together do not read at the same time.
 func NewZones[Z, L any](
 	cache time.Duration,
 	read func(ctx context.Context, id string) (L, error),
 	choose func(ctx context.Context, name string, list func(id string) (L, error)) (Z, error),
 ) *Zones[Z, L] {
-	if cache > 0 {
-		cache -= sleep.Jitter(context.Background(), cache) / 4
+	spread := func(d time.Duration) time.Duration { return d - sleep.Jitter(context.Background(), d)/4 }
+	return &Zones[Z, L]{
+		choose: choose, read: read, found: map[string]Z{},
+		lists: listing.New[numbered[L]](spread(cmp.Or(cache, knownZoneTime))), listTime: spread(DiscoveryTime(cache)),
 	}
-	return &Zones[Z, L]{choose: choose, read: read, lists: listing.New[numbered[L]](cache), found: map[string]Z{}}
 }
 
 // Find returns the zone of a name. If choose returns a NotListed, it is called again with lists that are requested from now on.
@@ -84,9 +99,12 @@ func isNotListed(err error) bool {
 	return ok
 }
 
-// List returns one of the lists, from the cache if possible.
+// List returns one of the lists to discover its zones, from the cache if possible.
 func (z *Zones[Z, L]) List(ctx context.Context, id string) (L, error) {
 	l, err := z.list(ctx, id, z.oldest.Load())
+	if err == nil && time.Since(l.received) > z.listTime {
+		l, err = z.list(ctx, id, l.requested)
+	}
 	return l.list, err
 }
 
@@ -109,7 +127,7 @@ func (z *Zones[Z, L]) list(ctx context.Context, id string, since int64) (numbere
 		l, err := z.lists.Get(ctx, id, func(ctx context.Context, _ numbered[L]) (numbered[L], error) {
 			requested := z.clock.Add(1)
 			list, err := z.read(ctx, id)
-			return numbered[L]{list, requested}, err
+			return numbered[L]{list, requested, time.Now()}, err
 		})
 		if err != nil || l.requested > since {
 			return l, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
@@ -60,5 +61,36 @@ func TestFindReadsListsAgain(t *testing.T) {
 	}
 	if got := z.Found("c.example"); got != "one" {
 		t.Errorf("c.example was found in %q", got)
+	}
+}
+
+func TestHowLongAListIsUsed(t *testing.T) {
+	t.Parallel()
+	const byDefault = 0
+	for _, c := range []struct {
+		cache, age           time.Duration
+		findReads, listReads bool
+	}{
+		{byDefault, 3 * time.Minute, false, false},
+		{byDefault, 6 * time.Minute, false, true},
+		{byDefault, 20 * time.Minute, true, true},
+		{time.Hour, 40 * time.Minute, false, false},
+		{time.Minute, time.Minute, true, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			reads := 0
+			count := func(context.Context, string) (int, error) { reads++; return reads, nil }
+			choose := func(_ context.Context, _ string, list func(string) (int, error)) (int, error) { return list("") }
+			z := hosted.NewZones(c.cache, count, choose)
+			defer z.Close()
+
+			first, firstErr := z.Find(t.Context(), "a.example")
+			time.Sleep(c.age)
+			found, findErr := z.Find(t.Context(), "a.example")
+			listed, listErr := z.List(t.Context(), "")
+			if err := errors.Join(firstErr, findErr, listErr); err != nil || found > first != c.findReads || listed > first != c.listReads {
+				t.Errorf("%+v: got the lists %d, %d and %d, and the error %v", c, first, found, listed, err)
+			}
+		})
 	}
 }
