@@ -126,21 +126,13 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 
 func TestOldKubernetesIsRefused(t *testing.T) {
 	for _, chart := range chartNames(t) {
-		_, err := manifest(t, chartDir(t, chart), cases(t, chart)[0], "--kube-version", "v1.28.15")
-		if err == nil || !strings.Contains(err.Error(), "chart requires kubeVersion") {
-			t.Errorf("%s: on Kubernetes 1.28: %v", chart, err)
-		}
-	}
-}
-
-// The rules in the CRDs of these two charts need Kubernetes 1.31.
-func TestAllChartsButTwoAcceptKubernetes129(t *testing.T) {
-	for _, chart := range chartNames(t) {
-		_, err := manifest(t, chartDir(t, chart), cases(t, chart)[0], "--kube-version", "v1.29.15")
-		wantRefused := chart == "corednsconfig" || chart == "zonecontroller"
-		isRefused := err != nil && strings.Contains(err.Error(), "chart requires kubeVersion")
-		if wantRefused && !isRefused || !wantRefused && err != nil {
-			t.Errorf("%s: on Kubernetes 1.29: %v, want refused: %t", chart, err, wantRefused)
+		needs131 := chart == "corednsconfig" || chart == "zonecontroller" // for the rules in their CRDs
+		for version, wantRefused := range map[string]bool{"v1.28.15": true, "v1.29.15": needs131} {
+			_, err := manifest(t, chartDir(t, chart), cases(t, chart)[0], "--kube-version", version)
+			isRefused := err != nil && strings.Contains(err.Error(), "chart requires kubeVersion")
+			if wantRefused && !isRefused || !wantRefused && err != nil {
+				t.Errorf("%s: on Kubernetes %s: %v, want refused: %t", chart, version, err, wantRefused)
+			}
 		}
 	}
 }
