@@ -96,6 +96,13 @@ func (s *addressSet) allows(target string) bool {
 
 func (s *addressSet) allowsAny(targets []string) bool { return slices.ContainsFunc(targets, s.allows) }
 
+func (s *addressSet) isPrivate() bool { return s.private && !s.public }
+
+// allowsAsInternal reports whether a value is in the set, and evidently not meant for the Internet.
+func (s *addressSet) allowsAsInternal(value string) bool {
+	return s.allows(value) && (s.isPrivate() || isPrivate(value))
+}
+
 // filter returns the values of a record without the addresses outside the set. If it removes nothing, it returns the same slice.
 func (s *addressSet) filter(typ string, values []string) []string {
 	outside := func(value string) bool { return !s.allows(value) }

@@ -76,6 +76,11 @@ func (req *requestInView) hasInternalAnswer() bool {
 	if req.claim.OnlyBeside(req.host.name) { // records such as TXT do not show for whom they are meant
 		return len(req.host.published(req.view)) > 0
 	}
+	return req.hasInternalAddress()
+}
+
+// hasInternalAddress reports whether the host has a record in the view whose value is evidently not meant for the Internet.
+func (req *requestInView) hasInternalAddress() bool {
 	return slices.ContainsFunc(req.host.publishedAddresses(req.view), func(published *endpoint.Endpoint) bool {
 		return slices.ContainsFunc(published.Targets, req.view.addresses.allowsAsInternal)
 	})
@@ -90,18 +95,9 @@ func (req *requestInView) isInternal(o *outcome) bool {
 	if o.action == Rewrite {
 		values = req.host.run.valuesOf(o.answer)
 	} else if values == nil { // the object has lost its address
-		for _, published := range req.host.publishedAddresses(req.view) {
-			values = append(values, published.Targets...)
-		}
+		return req.hasInternalAddress()
 	}
 	return slices.ContainsFunc(values, req.view.addresses.allowsAsInternal)
-}
-
-func (s *addressSet) isPrivate() bool { return s.private && !s.public }
-
-// allowsAsInternal reports whether a value is in the set, and evidently not meant for the Internet.
-func (s *addressSet) allowsAsInternal(value string) bool {
-	return s.allows(value) && (s.isPrivate() || isPrivate(value))
 }
 
 // hasUnknownViews reports whether the name is held in the view, because the views of the object are unknown. A local view cannot hold a

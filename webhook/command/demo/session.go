@@ -121,8 +121,8 @@ func (s *session) follow(ctx context.Context) {
 			table, err := s.update(ctx)
 			unprintedUpdates++
 			isComplete := err == nil && s.settled()
-			isTransient := err == nil && s.isExternalDNSBehind()
-			if isComplete || unprintedUpdates > maxUnsettled && !isTransient {
+			isOverdue := unprintedUpdates > maxUnsettled && (err != nil || !s.isExternalDNSBehind())
+			if isComplete || isOverdue {
 				unprintedUpdates = 0
 				s.printErrors("webhook", lines(err)...)
 				s.printChanges(table)

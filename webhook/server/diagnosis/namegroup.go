@@ -40,11 +40,20 @@ func (g *nameGroup) key() string {
 // reason returns the reason that belongs to the state of the names, or otherwise that of the example's Event. A name without an object has
 // no Event, and the most important Event can be about another view than the state.
 func (g *nameGroup) reason() report.Reason {
-	ofState := map[status.State]report.Reason{
-		status.Waiting: report.Pending, status.Failed: report.Failed, status.Held: report.Held, status.Refused: report.Refused,
-		status.LeftAlone: report.LeftAlone,
+	switch g.example.State {
+	case status.Waiting:
+		return report.Pending
+	case status.Failed:
+		return report.Failed
+	case status.Held:
+		return report.Held
+	case status.Refused:
+		return report.Refused
+	case status.LeftAlone:
+		return report.LeftAlone
+	default:
+		return g.example.Reason
 	}
-	return cmp.Or(ofState[g.example.State], g.example.Reason)
 }
 
 // isAffectedBy reports whether the names are in a state that a problem causes, or sums up.
