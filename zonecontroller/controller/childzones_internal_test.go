@@ -75,10 +75,10 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		w.wantCondition(late, v1alpha1.Ready, "False HiddenByChildZone")
 
 		// Hidden records cause no repeated writes.
-		before := len(w.steps)
+		before := len(w.stepsSoFar())
 		time.Sleep(2 * resync)
-		if len(w.steps) != before {
-			t.Errorf("unexpected writes: %v", w.steps[before:])
+		if len(w.stepsSoFar()) != before {
+			t.Errorf("unexpected writes: %v", w.stepsSoFar()[before:])
 		}
 
 		w.delete(child)

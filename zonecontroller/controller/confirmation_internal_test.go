@@ -127,8 +127,7 @@ func TestADeletedLastServerKeepsARequestedZone(t *testing.T) {
 		w.wantGone(serverNamed("a"), serverNamed("c"))
 
 		// The server is used again. The saved copy of dhcp is outdated from now on.
-		w.server("a", v1alpha1.Primary).zones = primary.zones
-		primary = w.servers["dns/a"]
+		primary = w.serverWith(primary.zones, "a", v1alpha1.Primary)
 		time.Sleep(settled)
 		primary.deleteRRset(example, "dhcp."+example, "A")
 		time.Sleep(settled)

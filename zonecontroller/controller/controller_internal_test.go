@@ -105,10 +105,10 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 
 		// Without changes, nothing is written.
 		before := w.zone("zone").ResourceVersion
-		steps := len(w.steps)
+		steps := len(w.stepsSoFar())
 		time.Sleep(time.Hour)
-		if got := w.zone("zone").ResourceVersion; got != before || len(w.steps) != steps {
-			t.Errorf("unexpected writes: %v", w.steps[steps:])
+		if got := w.zone("zone").ResourceVersion; got != before || len(w.stepsSoFar()) != steps {
+			t.Errorf("unexpected writes: %v", w.stepsSoFar()[steps:])
 		}
 
 		w.delete(www)
@@ -225,7 +225,7 @@ func TestLostZoneIsRestored(t *testing.T) {
 					w.wantContent("foreign TXT=x; foreign2 TXT=y; www A=192.0.2.1", a, b, c)
 					w.wantHealthyZone("zone")
 					if !w.hasEvent(EventHealed) {
-						t.Errorf("%q", w.events)
+						t.Errorf("%q", w.eventsSoFar())
 					}
 					if a.copyOf(example).serial() != b.copyOf(example).serial() {
 						t.Errorf("serials %d and %d", a.copyOf(example).serial(), b.copyOf(example).serial())
@@ -509,7 +509,7 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		}
 		time.Sleep(6 * time.Minute)
 		if s := w.zone("zone").Status; len(s.Servers) != 1 || !w.hasEvent(EventOrphaned) {
-			t.Errorf("%+v, %q", s, w.events)
+			t.Errorf("%+v, %q", s, w.eventsSoFar())
 		}
 		if !slices.Equal(b.forgotten, []string{example, example}) { // once for the removal, and once when it was given up
 			t.Errorf("copies of %q were dropped", b.forgotten)

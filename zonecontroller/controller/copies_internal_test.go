@@ -59,7 +59,7 @@ func TestCopiesAreDeletedWithTheirOriginal(t *testing.T) {
 				w.wantContent(withoutCopies, a, b, d)
 				w.wantLedger()
 				if w.hasEvent(EventDiffer) {
-					t.Errorf("the Events are %q", w.events)
+					t.Errorf("the Events are %q", w.eventsSoFar())
 				}
 			})
 		})

@@ -200,7 +200,7 @@ func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 			time.Sleep(2 * soon)
 			w.wantContent(zoneAbsent, a, b, c)
 			if err := w.api.Get(t.Context(), keyOf(z), z); !apierrors.IsNotFound(err) {
-				t.Errorf("killed at step %d: %v, %+v; %q", killStep, err, z.Status, w.steps)
+				t.Errorf("killed at step %d: %v, %+v; %q", killStep, err, z.Status, w.stepsSoFar())
 			}
 		})
 	}

@@ -49,6 +49,20 @@ type fixture struct {
 	network *network // if set, servers are found by their addresses, and not by the names of their DNSServers
 }
 
+// stepsSoFar returns a copy of steps, which a running process changes.
+func (w *fixture) stepsSoFar() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.steps)
+}
+
+// eventsSoFar returns a copy of events, which a running process changes.
+func (w *fixture) eventsSoFar() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.events)
+}
+
 // process is one run of the controller. It can be killed before a step, or after the step has taken effect but before it returns.
 type process struct {
 	fixture *fixture
@@ -427,12 +441,18 @@ func serverNamed(name string) *v1alpha1.DNSServer {
 // server adds a DNSServer with its server.
 func (w *fixture) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
 	w.t.Helper()
+	return w.serverWith(map[string]*fakeZone{}, name, role, change...)
+}
+
+// serverWith is server for a machine that already has zones.
+func (w *fixture) serverWith(zones map[string]*fakeZone, name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
+	w.t.Helper()
 	s := &fakeServer{
 		name:       "dns/" + name,
 		role:       role,
 		up:         true,
 		hasControl: true,
-		zones:      map[string]*fakeZone{},
+		zones:      zones,
 		given:      map[string]nameserver.ZoneConfig{},
 		ensured:    map[string]int{},
 	}

@@ -53,11 +53,9 @@ func TestNameStaysWithItsFirstNamespace(t *testing.T) {
 			w.wantCondition(older, v1alpha1.Ready, "False NameTaken", "DNSRecord shop/www-a", advice)
 		}
 		w.wantHealthyZone("zone")
-		w.mu.Lock()
-		if !slices.ContainsFunc(w.events, func(e string) bool { return strings.Contains(e, advice) }) {
-			t.Errorf("no Event has the grant: %q", w.events)
+		if !slices.ContainsFunc(w.eventsSoFar(), func(e string) bool { return strings.Contains(e, advice) }) {
+			t.Errorf("no Event has the grant: %q", w.eventsSoFar())
 		}
-		w.mu.Unlock()
 
 		change(w, zone, func(z *v1alpha1.DNSZone) {
 			z.Spec.SharedNames = []v1alpha1.SharedName{{Namespaces: []string{"blog"}, Names: []string{"www"}, Types: []string{"A"}}}

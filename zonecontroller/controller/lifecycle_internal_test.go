@@ -370,7 +370,7 @@ func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 		time.Sleep(settled)
 		z := w.wantHealthyZone("zone")
 		if z.Status.DSRecords[0] != c.ds[0] || !w.hasEvent(EventNewKeys) {
-			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
+			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.eventsSoFar())
 		}
 
 		// Missing keys. The write changes the serial, so that the controller reads the primary again.

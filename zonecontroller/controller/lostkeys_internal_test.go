@@ -67,14 +67,15 @@ func TestSecondariesKeepAZoneWhoseKeysAreLost(t *testing.T) {
 				w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 				for range 2 {
 					time.Sleep(settled)
-					steps := len(w.steps)
+					steps := len(w.stepsSoFar())
 					time.Sleep(2 * resync)
 					w.wantContent(zoneAbsent, primary)
 					w.wantContent(signedNames, secondary)
 					w.wantDegraded("dns/a is Failed: it lacks the zone's DNSSEC keys")
 					ds := w.zone("zone").Status.DSRecords
-					if secondary.copyOf(example).serial() != serial || !slices.Equal(ds, []string{oldKey, newKey}) || len(w.steps) > steps {
-						t.Errorf("the secondary's copy has changed, the DS records are %q, or the wait causes writes: %q", ds, w.steps[steps:])
+					writes := w.stepsSoFar()[steps:]
+					if secondary.copyOf(example).serial() != serial || !slices.Equal(ds, []string{oldKey, newKey}) || len(writes) > 0 {
+						t.Errorf("the secondary's copy has changed, the DS records are %q, or the wait causes writes: %q", ds, writes)
 					}
 					w.restart()
 				}

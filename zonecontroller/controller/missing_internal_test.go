@@ -33,7 +33,7 @@ func TestZoneMayBeCreatedAfterItsRecords(t *testing.T) {
 
 		w.process.stop()
 		writes := map[string]int{}
-		for _, step := range w.steps {
+		for _, step := range w.stepsSoFar() {
 			if strings.HasPrefix(step, "status") && strings.HasSuffix(step, "-a") { // the names of the DNSRecords end with their type
 				writes[step]++
 			}
@@ -46,8 +46,8 @@ func TestZoneMayBeCreatedAfterItsRecords(t *testing.T) {
 				t.Errorf("%s: %d times, want once", step, times)
 			}
 		}
-		if slices.ContainsFunc(w.events, func(e string) bool { return strings.Contains(e, "ZoneNotFound") }) {
-			t.Errorf("%q", w.events)
+		if slices.ContainsFunc(w.eventsSoFar(), func(e string) bool { return strings.Contains(e, "ZoneNotFound") }) {
+			t.Errorf("%q", w.eventsSoFar())
 		}
 	})
 }

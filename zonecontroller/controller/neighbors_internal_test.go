@@ -101,7 +101,7 @@ func TestUpdatesOfOtherProgramsReachAllServers(t *testing.T) {
 		}
 		w.wantHealthyZone("zone")
 		if followed := c.settings(example).Primaries; len(followed) != 1 || w.hasEvent(EventDiffer) {
-			t.Errorf("the secondary follows %v, and the Events are %q", followed, w.events)
+			t.Errorf("the secondary follows %v, and the Events are %q", followed, w.eventsSoFar())
 		}
 
 		// Nothing shows which of two concurrent updates is meant to last.

@@ -88,12 +88,12 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w.wantRecord("one-a", "False ZoneNotFound")
 		w.wantRecord("none-a", "True Answered")
 
-		// Neither a restart nor the periodic reconciliation after it writes anything. w.steps lists the controller's side effects.
-		versionBefore, stepsBefore := w.record("both-a").ResourceVersion, len(w.steps)
+		// Neither a restart nor the periodic reconciliation after it writes anything. w.stepsSoFar() lists the controller's side effects.
+		versionBefore, stepsBefore := w.record("both-a").ResourceVersion, len(w.stepsSoFar())
 		w.restart()
 		time.Sleep(resync + settled)
-		if w.record("both-a").ResourceVersion != versionBefore || len(w.steps) != stepsBefore {
-			t.Errorf("unexpected writes: %q", w.steps[stepsBefore:])
+		if w.record("both-a").ResourceVersion != versionBefore || len(w.stepsSoFar()) != stepsBefore {
+			t.Errorf("unexpected writes: %q", w.stepsSoFar()[stepsBefore:])
 		}
 	})
 }

@@ -207,8 +207,8 @@ func TestRotationRecoversFromACrashAtAnyStep(t *testing.T) {
 				w.restart()
 				time.Sleep(3 * time.Minute)
 				w.wantRotated(servers)
-				if updates := strings.Count(strings.Join(w.steps, "\n"), "update *v1.Secret"); updates < 4 {
-					t.Errorf("the Secret was written %d times, want every step seen: %q", updates, w.steps)
+				if updates := strings.Count(strings.Join(w.stepsSoFar(), "\n"), "update *v1.Secret"); updates < 4 {
+					t.Errorf("the Secret was written %d times, want every step seen: %q", updates, w.stepsSoFar())
 				}
 			})
 			if !killed {
@@ -253,7 +253,7 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 				}
 				w.start()
 				time.Sleep(time.Hour)
-				if n := strings.Count(strings.Join(w.steps, "\n"), "reconfig"); n > 100 {
+				if n := strings.Count(strings.Join(w.stepsSoFar(), "\n"), "reconfig"); n > 100 {
 					t.Errorf("servers reloaded their configuration %d times in an hour", n)
 				}
 				if got := string(w.secret().Data["key"]); got != before {

@@ -24,9 +24,7 @@ func (w *fixture) onServer(zone, server string) v1alpha1.ZoneServer {
 
 // statusesWritten is how often statuses of DNSZones were written.
 func (w *fixture) statusesWritten() (n int) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, step := range w.steps {
+	for _, step := range w.stepsSoFar() {
 		if strings.HasPrefix(step, "status ") && strings.HasSuffix(step, " zone") {
 			n++
 		}
@@ -70,7 +68,7 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 			return refreshed, a.timesEnsured(example)
 		}
 		if refreshed, _ := counts(); refreshed == 0 || !w.hasEvent(EventBehind) {
-			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
+			t.Errorf("it was refreshed %d times; %q", refreshed, w.eventsSoFar())
 		}
 
 		w.restart()
@@ -119,7 +117,7 @@ func TestSecondaryIsRefreshedAfterAMissedNotify(t *testing.T) {
 				w.wantContent("www A=192.0.2.1", c)
 				w.wantHealthyZone("zone")
 				if w.hasEvent(EventBehind) {
-					t.Errorf("%q", w.events)
+					t.Errorf("%q", w.eventsSoFar())
 				}
 			})
 		})
@@ -196,7 +194,7 @@ func TestSlowSecondaryThatMakesProgressIsNotBehind(t *testing.T) {
 			}
 		}
 		if w.hasEvent(EventBehind) || c.refreshed > 0 {
-			t.Errorf("it was refreshed %d times; %q", c.refreshed, w.events)
+			t.Errorf("it was refreshed %d times; %q", c.refreshed, w.eventsSoFar())
 		}
 		if n := w.statusesWritten() - written; n > 100 {
 			t.Errorf("after 100 changes the status of the zone was written %d times", n)

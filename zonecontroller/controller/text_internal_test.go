@@ -66,13 +66,13 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 				time.Sleep(2 * time.Minute)
 
 				// From now on nothing is reported, not even by the periodic reconciliation.
-				steps, events := len(w.steps), len(w.events)
+				steps, events := len(w.stepsSoFar()), len(w.eventsSoFar())
 				time.Sleep(resync + time.Minute)
-				again := slices.DeleteFunc(slices.Clone(w.steps[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") })
+				again := slices.DeleteFunc(slices.Clone(w.stepsSoFar()[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") })
 				if len(again) > 0 {
 					t.Errorf("%d statuses were written: %q; %+v", len(again), again[0], w.zone("zone").Status)
 				}
-				if again := w.events[events:]; len(again) > 0 {
+				if again := w.eventsSoFar()[events:]; len(again) > 0 {
 					t.Errorf("repeated Events: %q", again)
 				}
 			})
