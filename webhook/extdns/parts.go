@@ -1,19 +1,22 @@
 package extdns
 
 import (
+	"bufio"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io"
 	"iter"
 	"strings"
 
+	"github.com/goccy/go-json"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 )
 
-// perPart is the maximum number of endpoints in a part.
-const perPart = 1024
+const (
+	perPart  = 1024     // the maximum number of endpoints in a part
+	readSize = 32 << 10 // the decoder itself only reads 512 bytes at a time
+)
 
 // OnePart returns endpoints or changes that are in memory as the only part of a call.
 func OnePart[T any](all T) iter.Seq2[T, error] {
@@ -46,7 +49,7 @@ var (
 	errSyntax    = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
-// partReader decodes a body, and keeps only one part in memory.
+// partReader decodes a body, and keeps only one part in memory. Each synchronization has all names, and encoding/json is half as fast.
 type partReader struct {
 	*json.Decoder
 	body     *body
@@ -55,7 +58,7 @@ type partReader struct {
 }
 
 func newPartReader(in *body) *partReader {
-	r := &partReader{body: in, value: io.LimitedReader{R: in, N: defaultMaxBody}}
+	r := &partReader{body: in, value: io.LimitedReader{R: bufio.NewReaderSize(in, readSize), N: defaultMaxBody}}
 	r.Decoder = json.NewDecoder(&r.value)
 	return r
 }
