@@ -62,8 +62,8 @@ func (c *Claim) reports(yield func(Report) bool) {
 	}
 }
 
-// former remembers when something happened. Its keys have three types: a Report that a claim has stopped causing, an event, and an
-// abandonedHost.
+// former remembers when something happened. Its keys have four types: a Report that a claim has stopped causing, an event, an
+// abandonedHost and a changedHost.
 //
 // It stores only the hashes of the keys, because all objects of a cluster can change at once. At worst, a hash collision keeps a name
 // unchanged for a while.
@@ -93,6 +93,9 @@ type abandonedHost struct {
 	hadUnknownAddresses bool // the entry is only about Services with the addresses of nodes or pods, which their claims lack
 }
 
+// changedHost is the host of any Report or abandonedHost that is remembered.
+type changedHost string
+
 func remember[T comparable](f *former, key T, now time.Time) {
 	f.set(maphash.Comparable(f.seed, key), now.UnixNano())
 	if f.nextExpiry.IsZero() {
@@ -107,6 +110,7 @@ func (f *former) record(old, current *Claim, now time.Time) {
 	for r := range old.reports {
 		if !current.Causes(r) {
 			remember(f, r, now)
+			remember(f, changedHost(r.Host), now)
 		}
 	}
 }
@@ -135,6 +139,7 @@ func (f *former) recordAbandonedHosts(old, current *Claim, now time.Time) {
 			continue
 		}
 		remember(f, abandonedHost{name: host}, now)
+		remember(f, changedHost(host), now)
 		if usedNodesOrPods {
 			remember(f, abandonedHost{name: host, hadUnknownAddresses: true}, now)
 		}
@@ -235,8 +240,5 @@ func rememberedAt[T comparable](f Facts, key T) time.Time {
 	return time.Unix(0, nanoseconds)
 }
 
-// AnyChangedRecently reports whether a Snapshot remembers any change. If not, Formerly is false for every Report.
-func AnyChangedRecently(f Facts) bool {
-	s, ok := f.(*snapshot)
-	return ok && s.former != nil
-}
+// ChangedRecently reports whether a Snapshot remembers a change of a host. If not, Formerly and LostUnknownAddresses are false for it.
+func ChangedRecently(f Facts, host string) bool { return !rememberedAt(f, changedHost(host)).IsZero() }

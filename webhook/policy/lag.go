@@ -24,7 +24,7 @@ import (
 // because flags of external-dns can change names and targets.
 func (h *host) whyOutdated() (why string) {
 	mayHaveMissedChanges := h.run.facts.Interrupted != ""
-	if !mayHaveMissedChanges && !claim.AnyChangedRecently(h.run.facts.Claims) {
+	if !mayHaveMissedChanges && !claim.ChangedRecently(h.run.facts.Claims, h.name) {
 		return ""
 	}
 	for i := range h.reported {
