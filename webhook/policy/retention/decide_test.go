@@ -95,6 +95,22 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestAnExcludedObjectCanAlsoBeFilteredOut(t *testing.T) {
+	for name, c := range map[string]struct {
+		objects []Object
+		want    Ground
+	}{
+		"it is reported":            {[]Object{own(Reported, Excluded)}, Undecided},
+		"it is omitted":             {[]Object{own(Omitted, Excluded)}, Filtered},
+		"it is filtered out":        {[]Object{own(FilteredOut, Excluded)}, Filtered},
+		"another object is omitted": {[]Object{own(Reported, Excluded), other(Omitted, Excluded)}, Undecided},
+	} {
+		if got := Decide(&Record{Values: []string{ownValue}}, c.objects); got.Cause != ExcludedByRule || got.AlsoApplies != c.want {
+			t.Errorf("%s: got %+v, want an exclusion with the second ground %q", name, got, c.want)
+		}
+	}
+}
+
 func TestAKeptRecordLosesTheAddressOfAnExcludedObject(t *testing.T) {
 	record := &Record{Values: []string{ownValue, otherValue}}
 	got := Decide(record, []Object{own(Reported, Excluded), other(Reported, Unknown)})
