@@ -49,7 +49,7 @@ var (
 	errSyntax    = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
-// partReader decodes a body, and keeps only one part in memory. Each synchronization has all names, and encoding/json is half as fast.
+// partReader decodes a body, and keeps only one part in memory.
 type partReader struct {
 	*json.Decoder
 	body     *body
@@ -59,7 +59,7 @@ type partReader struct {
 
 func newPartReader(in *body) *partReader {
 	r := &partReader{body: in, value: io.LimitedReader{R: bufio.NewReaderSize(in, readSize), N: defaultMaxBody}}
-	r.Decoder = json.NewDecoder(&r.value)
+	r.Decoder = json.NewDecoder(&r.value) // each synchronization decodes all names, and encoding/json needs twice as long
 	return r
 }
 

@@ -316,9 +316,7 @@ func (w *fixture) Eventf(o, _ runtime.Object, kind, reason, _, note string, args
 }
 
 func (w *fixture) hasEvent(reason string) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.ContainsFunc(w.events, func(e string) bool { return strings.Fields(e)[1] == reason })
+	return slices.ContainsFunc(w.eventsSoFar(), func(e string) bool { return strings.Fields(e)[1] == reason })
 }
 
 // fakeLedger is the ledger of a process.

@@ -88,7 +88,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w.wantRecord("one-a", "False ZoneNotFound")
 		w.wantRecord("none-a", "True Answered")
 
-		// Neither a restart nor the periodic reconciliation after it writes anything. w.stepsSoFar() lists the controller's side effects.
+		// Neither a restart nor the periodic reconciliation after it writes anything. The steps are the controller's side effects.
 		versionBefore, stepsBefore := w.record("both-a").ResourceVersion, len(w.stepsSoFar())
 		w.restart()
 		time.Sleep(resync + settled)

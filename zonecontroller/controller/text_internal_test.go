@@ -68,7 +68,7 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 				// From now on nothing is reported, not even by the periodic reconciliation.
 				steps, events := len(w.stepsSoFar()), len(w.eventsSoFar())
 				time.Sleep(resync + time.Minute)
-				again := slices.DeleteFunc(slices.Clone(w.stepsSoFar()[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") })
+				again := slices.DeleteFunc(w.stepsSoFar()[steps:], func(s string) bool { return !strings.HasPrefix(s, "status") })
 				if len(again) > 0 {
 					t.Errorf("%d statuses were written: %q; %+v", len(again), again[0], w.zone("zone").Status)
 				}
