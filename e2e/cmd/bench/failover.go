@@ -41,54 +41,62 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	bindService, etcdService, err := b.startDNSServices(ctx)
-	if err != nil {
-		return nil, err
-	}
 	if err := b.createIngresses(ctx, c, b.nameCount); err != nil {
 		return nil, err
 	}
 
-	bind, err := b.failoverRow(ctx, c, bindService)
-	if err != nil {
-		return nil, err
-	}
-	etcd, err := b.failoverRow(ctx, c, etcdService)
-	if err != nil {
-		return nil, err
-	}
-
-	// The limits are the times of the shortest programs that write the same addresses.
-	bindLimit, err := updateAll(ctx, c, bindService.nameServer)
-	if err != nil {
-		return nil, err
-	}
-	etcdLimit, err := overwriteAll(ctx, c, etcdService)
-	if err != nil {
-		return nil, err
+	// The webhook and the limits take turns, so that a slow minute of the machine affects both.
+	var inBIND, inEtcd wanTimes
+	for range b.slowRepeats() {
+		bindService, etcdService, err := b.startDNSServices(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if err := inBIND.measure(ctx, b, c, bindService); err != nil {
+			return nil, fmt.Errorf("%s: %w", bindService.name, err)
+		}
+		if err := inEtcd.measure(ctx, b, c, etcdService); err != nil {
+			return nil, fmt.Errorf("%s: %w", etcdService.name, err)
+		}
 	}
 
+	bind, etcd := inBIND.row(b.nameCount, "a plain update", 1.3), inEtcd.row(b.nameCount, "overwriting the keys", 3.8)
 	bind.layout = comparison
-	bind.limits = []cell{timeCell("a plain update", bindLimit)}
-	bind.targetMaxRatio(1.3, bind.limits[0], bind.ours[0])
-
-	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
 	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
-	etcd.targetMaxRatio(3.8, etcd.limits[0], etcd.ours[0])
 	return []row{bind, etcd}, nil
 }
 
-// failoverRow measures the webhook with one service.
-func (b *bench) failoverRow(ctx context.Context, c *cluster, s dnsService) (row, error) {
-	times, err := b.changeWANAddress(ctx, c, s)
+// wanTimes are the times of the webhook with one kind of service, and those of the shortest program that writes the same addresses.
+type wanTimes struct {
+	service     string
+	ours, limit samples
+}
+
+// measure adds the times with a service that has no names yet.
+func (w *wanTimes) measure(ctx context.Context, b *bench, c *cluster, s dnsService) error {
+	ours, err := b.changeWANAddress(ctx, c, s)
 	if err != nil {
-		return row{}, fmt.Errorf("%s: %w", s.name, err)
+		return err
 	}
-	return row{
-		work:  fmt.Sprintf("a new WAN address is detected → DNS answers it, %d names, %s", b.nameCount, s.name),
-		peers: []cell{textCell("", "its interval, 60 s by default")},
-		ours:  []cell{timeCell("", times)},
-	}, nil
+	var limit samples
+	if s.etcd == nil {
+		limit, err = updateAll(ctx, c, s.nameServer)
+	} else {
+		limit, err = overwriteAll(ctx, c, s)
+	}
+	w.service, w.ours, w.limit = s.name, append(w.ours, ours...), append(w.limit, limit...)
+	return err
+}
+
+func (w *wanTimes) row(names int, limitName string, maxRatio float64) row {
+	r := row{
+		work:   fmt.Sprintf("a new WAN address is detected → DNS answers it, %d names, %s", names, w.service),
+		peers:  []cell{textCell("", "its interval, 60 s by default")},
+		limits: []cell{timeCell(limitName, w.limit)},
+		ours:   []cell{timeCell("", w.ours)},
+	}
+	r.targetMaxRatio(maxRatio, r.limits[0], r.ours[0])
+	return r
 }
 
 func (b *bench) startDNSServices(ctx context.Context) (bind, etcd dnsService, err error) {
@@ -96,11 +104,11 @@ func (b *bench) startDNSServices(ctx context.Context) (bind, etcd dnsService, er
 	if err != nil {
 		return bind, etcd, err
 	}
-	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{})
+	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{Name: b.partName("etcd")})
 	if err != nil {
 		return bind, etcd, err
 	}
-	d, err := b.stack.CoreDNS(ctx, stack.CoreDNSConfig{Zones: []string{appsZone}, Etcd: server})
+	d, err := b.stack.CoreDNS(ctx, stack.CoreDNSConfig{Name: b.partName("coredns"), Zones: []string{appsZone}, Etcd: server})
 	if err != nil {
 		return bind, etcd, err
 	}
