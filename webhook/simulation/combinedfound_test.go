@@ -24,6 +24,10 @@ func TestFoundHistoriesOfCombinedTargets(t *testing.T) {
 			Target: of(allMember, 1, of(natMember, 2), of(serviceMember, 3)), Objects: unmapped,
 			Steps: []combinedStep{change(3, isDeleted)},
 		},
+		"a failover passes over a reserve that is unknown": {
+			Target: of(firstMember, 1, of(firstMember, 2, of(serviceMember, 3), of(lineMember, 4)), of(staticMember, 5)), Objects: unmapped,
+			Steps: []combinedStep{change(4, isUnknown), change(3, isDown)},
+		},
 		"a name without a mapping does not wait for the only member that works again": {
 			Target: of(firstMember, 1, of(firstMember, 2, of(natMember, 3), of(serviceMember, 4)), of(serviceMember, 5)), Objects: unmapped,
 			Steps: []combinedStep{change(4, isDown), change(4, works), change(5, isDown)},

@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -92,6 +91,9 @@ type source struct {
 	condition  sourceCondition
 	generation int
 	wasDead    bool // it has been dead at some time
+	wasUnknown bool
+	// missedFailover means that a source has died after this one became unknown, so this one may have been unable to take over.
+	missedFailover bool
 }
 
 // sources has the sources that have changed, by their numbers. It is immutable.
@@ -110,11 +112,15 @@ func (all sources) after(c *sourceChange) sources {
 	}
 	s := all.of(c.Number)
 	s.condition, s.wasDead = c.Condition, s.wasDead || c.Condition.isDead()
+	s.wasUnknown = s.wasUnknown || c.Condition == isUnknown
 	if c.Moves {
 		s.generation++
 	}
 	next := sources{}
-	maps.Copy(next, all)
+	for number, other := range all {
+		other.missedFailover = other.missedFailover || other.wasUnknown && c.Condition.isDead()
+		next[number] = other
+	}
 	next[c.Number] = s
 	return next
 }

@@ -15,6 +15,8 @@ type contribution struct {
 	source
 	values  []string // its current ones
 	earlier []string // those of its former generations
+
+	isReserve bool // in a target first, it follows another member
 }
 
 // viewpoint is an object, and the state of the sources.
@@ -41,11 +43,15 @@ func preferredMember(byMember [][]contribution) []contribution {
 	return nil
 }
 
-// justifiedMembers selects the members up to the first one that has always had a source which was not dead.
+// justifiedMembers selects the members up to the first one that has always had a usable source. An unknown member is neither added nor
+// removed (docs/reference/rules.md), so it is only unusable while it is in reserve.
 func justifiedMembers(byMember [][]contribution) (selected []contribution) {
 	for _, all := range byMember {
+		for i := range all {
+			all[i].isReserve = all[i].isReserve || len(selected) > 0
+		}
 		selected = append(selected, all...)
-		if slices.ContainsFunc(all, func(c contribution) bool { return !c.wasDead }) {
+		if slices.ContainsFunc(all, func(c contribution) bool { return !c.wasDead && (!c.isReserve || !c.missedFailover) }) {
 			break
 		}
 	}
