@@ -211,7 +211,7 @@ func (h *suite) checkReady(ctx context.Context, namespace string) error {
 	var notReady []string
 	for _, pod := range pods.Items {
 		switch {
-		case pod.Status.Phase == corev1.PodSucceeded:
+		case pod.Status.Phase == corev1.PodSucceeded && pod.DeletionTimestamp == nil: // a replaced pod also succeeds before it is gone
 			continue
 		case isReady(pod):
 			ready++
