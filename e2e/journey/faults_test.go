@@ -107,7 +107,7 @@ func (in *installation) setPermissions(networking ...string) string {
 	identity, err := in.shared.api.Identity(in.ctx, in.ns, []rbacv1.PolicyRule{
 		{APIGroups: []string{""}, Resources: []string{"services", "namespaces"}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
-		{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"}},
+		stack.UseLeases(),
 		{APIGroups: []string{"networking.k8s.io"}, Resources: append(networking, "ingressclasses"), Verbs: read},
 	})
 	in.must(err)

@@ -121,10 +121,7 @@ func (env *environment) startCluster(ctx context.Context) (err error) {
 	readEndpointSlices := rbacv1.PolicyRule{
 		APIGroups: []string{"discovery.k8s.io"}, Resources: []string{"endpointslices"}, Verbs: []string{"get", "list", "watch"},
 	}
-	writeLeases := rbacv1.PolicyRule{
-		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
-	}
-	if env.identity.webhook, err = env.api.WebhookIdentity(ctx, readEndpointSlices, writeLeases); err != nil {
+	if env.identity.webhook, err = env.api.WebhookIdentity(ctx, readEndpointSlices, stack.UseLeases()); err != nil {
 		return err
 	}
 	env.identity.externalDNS, err = env.api.ExternalDNSIdentity(ctx)

@@ -21,7 +21,7 @@ func (s *site) followingEdge(kind, check string) stack.WebhookConfig {
 	identity, err := s.shared.api.Identity(s.ctx, user, []rbacv1.PolicyRule{
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: []string{"get", "list", "watch"}},
 		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
-		useLeases(),
+		stack.UseLeases(),
 	})
 	s.must(err)
 	group := ""

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -39,14 +38,8 @@ func (s *site) withTraefik() {
 	crds, err := stack.TraefikCRDs()
 	s.must(err)
 	s.must(s.shared.api.ApplyCRDs(s.ctx, crds))
-	_, err = s.shared.api.WebhookIdentity(s.ctx, stack.ReadTraefik(), useLeases())
+	_, err = s.shared.api.WebhookIdentity(s.ctx, stack.ReadTraefik(), stack.UseLeases())
 	s.must(err)
-}
-
-func useLeases() rbacv1.PolicyRule {
-	return rbacv1.PolicyRule{
-		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
-	}
 }
 
 // ownership returns the section externalDNS as the chart writes it for the site's external-dns.

@@ -138,6 +138,13 @@ func ReadZones() rbacv1.PolicyRule {
 	return rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnszones"}, Verbs: []string{"get", "list", "watch"}}
 }
 
+// UseLeases returns the permission that a webhook needs for server.lease or server.stateLease.
+func UseLeases() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
+	}
+}
+
 // ReadWANAddress returns the permission that a webhook with a wanIP target needs.
 func ReadWANAddress() rbacv1.PolicyRule {
 	return rbacv1.PolicyRule{

@@ -35,7 +35,7 @@ type shapedCluster struct {
 // startShapedCluster starts a cluster without names, in which the webhook has the permissions of the chart.
 func (b *bench) startShapedCluster(ctx context.Context, s shape) (*shapedCluster, error) {
 	c, err := b.startCluster(ctx,
-		rbacv1.PolicyRule{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"}},
+		stack.UseLeases(),
 		rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnsnames"}, Verbs: []string{"*"}})
 	if err != nil {
 		return nil, err

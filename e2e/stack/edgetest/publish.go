@@ -45,12 +45,9 @@ externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.', txtWildcardR
 externalDNSFilters: {sources: [ingress, service, gateway-httproute, traefik-proxy]}
 rails: {deleteAfter: 0s}
 `
-	useLeases := rbacv1.PolicyRule{
-		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
-	}
 	s.webhook, err = s.Stack.Webhook(s.Context(), stack.WebhookConfig{
 		ConfigYAML: string(config) + settings, Env: []string{"POD_NAMESPACE=dns", "STATE_LEASE=webhook"},
-		Cluster: s.API, Permissions: []rbacv1.PolicyRule{stack.ReadTraefik(), useLeases},
+		Cluster: s.API, Permissions: []rbacv1.PolicyRule{stack.ReadTraefik(), stack.UseLeases()},
 	})
 	s.Must(err)
 	s.externalDNS, err = s.Stack.ExternalDNS(s.Context(), stack.ExternalDNSConfig{
