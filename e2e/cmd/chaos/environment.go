@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -178,7 +179,13 @@ func (env *environment) startZones(ctx context.Context) error {
 }
 
 func (env *environment) startWebhookAndExternalDNS(ctx context.Context) (err error) {
-	config := "views:\n"
+	// Without the Lease and the owner ID, which the chart sets, a restarted webhook awaits a restore for longer than a round may take. The
+	// model of the zones has no heartbeats.
+	config := `server: {stateLease: spokedns-webhook}
+externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}
+heartbeat: false
+views:
+`
 	for _, g := range groups() {
 		var servers []string
 		for _, name := range g.primaries {
@@ -194,7 +201,9 @@ func (env *environment) startWebhookAndExternalDNS(ctx context.Context) (err err
 `, g.name, stack.RFC2136Backend(key, servers...))
 	}
 
-	env.webhookConfig = stack.WebhookConfig{Cluster: env.api, ConfigYAML: config}
+	env.webhookConfig = stack.WebhookConfig{
+		Cluster: env.api, ConfigYAML: config, Permissions: []rbacv1.PolicyRule{stack.UseLeases()}, Env: []string{"POD_NAMESPACE=" + namespace},
+	}
 	if env.webhook, err = env.Webhook(ctx, env.webhookConfig); err != nil {
 		return err
 	}
