@@ -151,22 +151,23 @@ func (c *conversion) takeoverCommands() (lines []string) {
 // rollbackCommands returns the takeovers with which the instances that share a view get their names back from the new release, and with
 // which aliases get the ownership records of an older external-dns.
 func (c *conversion) rollbackCommands() (lines []string) {
+	const stopped = "--stopped" // the release is a dry run again, but its last heartbeat is recent
 	for _, in := range c.instances {
 		if in.hasFormerAliases() && c.release != in.Release {
-			lines = appendNew(lines, in.takeoverCommand(c.instances[0], nil))
+			lines = appendNew(lines, in.takeoverCommand(c.instances[0], nil, stopped))
 		}
 	}
 	for _, in := range c.instances {
 		if c.needsTakeover(in) && in.sharesView {
-			lines = append(lines, in.takeoverCommand(c.instances[0], slices.Concat(in.selection, in.ownershipArgs())))
+			lines = append(lines, in.takeoverCommand(c.instances[0], slices.Concat(in.selection, in.ownershipArgs()), stopped))
 		}
 	}
 	return lines
 }
 
 // takeoverCommand returns the command that takes the names of an owner, with ownership records that the instance could read.
-func (in *instance) takeoverCommand(from *instance, externalDNSFlags []string) string {
-	args := []string{"--from-owner=" + from.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run"}
+func (in *instance) takeoverCommand(from *instance, externalDNSFlags []string, more ...string) string {
+	args := append([]string{"--from-owner=" + from.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run"}, more...)
 	if in.hasFormerAliases() {
 		args = append(args, "--external-dns-version="+in.Release)
 	}
