@@ -15,7 +15,7 @@ import (
 )
 
 // Last is the commit of the last release. The upgrade test starts from it, and the Makefile reads this line to compare the exported API.
-const Last = "02519f022aff6c606bc5a85ad277b67729561b15"
+const Last = "2aa01c8571918787c97af012a279c7d16c728646"
 
 // Newer returns an error if programs or charts have changed since the last release, and the version is not higher than that release's.
 // Nodes would continue to run the old images.

@@ -178,7 +178,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   podSelector:
@@ -202,7 +202,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 ---
 apiVersion: v1
@@ -213,7 +213,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 data:
   config.yaml: |
@@ -282,7 +282,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [dns.spokedns.io], resources: [dnsnames], verbs: [list, watch, create, patch, delete]}
@@ -296,7 +296,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -311,7 +311,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch]}
@@ -328,7 +328,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch]}
@@ -344,7 +344,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook:dnsnames"}
 subjects:
@@ -357,7 +357,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook"}
 subjects:
@@ -370,7 +370,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook:external-dns"}
 subjects:
@@ -385,7 +385,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
@@ -401,7 +401,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
@@ -414,7 +414,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-lease}
 subjects:
@@ -428,7 +428,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-events}
 subjects:
@@ -443,7 +443,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   clusterIP: None
@@ -462,7 +462,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
   annotations:
     dns.spokedns.io/only-prefix: "external-dns.alpha.kubernetes.io/"
@@ -479,7 +479,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-webhook
         app.kubernetes.io/instance: spokedns
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0"
         app.kubernetes.io/part-of: spokedns
         istio.io/dataplane-mode: none
         sidecar.istio.io/inject: "false"
@@ -501,7 +501,7 @@ spec:
         # A sidecar: it starts before external-dns, and stops after it.
         - name: webhook
           restartPolicy: Always
-          image: spokedns/webhook:0.9.0
+          image: spokedns/webhook:0.10.0
           imagePullPolicy: IfNotPresent
           args:
             - --config=/etc/spokedns/config.yaml

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   podSelector:
@@ -33,7 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -44,7 +44,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [configmaps], verbs: [create]}
@@ -61,7 +61,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-ipcontroller}
 subjects:
@@ -75,7 +75,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   type: ClusterIP
@@ -93,7 +93,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-ipcontroller
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   replicas: 2
@@ -106,7 +106,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-ipcontroller
         app.kubernetes.io/instance: spokedns
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0"
         app.kubernetes.io/part-of: spokedns
         istio.io/dataplane-mode: none
         sidecar.istio.io/inject: "false"
@@ -121,7 +121,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: ipcontroller
-          image: spokedns/ipcontroller:0.9.0
+          image: spokedns/ipcontroller:0.10.0
           imagePullPolicy: IfNotPresent
           args:
             - --config-map=spokedns-wan-ip

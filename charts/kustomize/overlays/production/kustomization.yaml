@@ -3,8 +3,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../../base, ../../ipcontroller, quota.yaml] # remove ipcontroller if your public address is static
 images:
-  - {name: spokedns/webhook, newName: registry.example.org/spokedns/webhook, newTag: 0.9.0}
-  - {name: spokedns/ipcontroller, newName: registry.example.org/spokedns/ipcontroller, newTag: 0.9.0}
+  - {name: spokedns/webhook, newName: registry.example.org/spokedns/webhook, newTag: 0.10.0}
+  - {name: spokedns/ipcontroller, newName: registry.example.org/spokedns/ipcontroller, newTag: 0.10.0}
 configMapGenerator:
   - {name: spokedns-webhook, namespace: dns, behavior: replace, files: [config.yaml], options: {disableNameSuffixHash: true}}
 patches:

@@ -13,7 +13,7 @@ spec:
   source:
     repoURL: registry.example.org/spokedns/charts # yours, to which `make dist PUSH=1` has pushed the charts
     chart: webhook
-    targetRevision: 0.9.0
+    targetRevision: 0.10.0
     helm:
       releaseName: external-dns
       valuesObject:

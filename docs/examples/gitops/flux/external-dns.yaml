@@ -20,7 +20,7 @@ spec:
   chart:
     spec:
       chart: webhook
-      version: 0.9.0
+      version: 0.10.0
       sourceRef: {kind: HelmRepository, name: spokedns, namespace: flux-system}
   # Without a limit, because the correction of a Secret does not start a new attempt.
   install: {remediation: {retries: -1}}
