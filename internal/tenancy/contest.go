@@ -1,0 +1,223 @@
+package tenancy
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Claimant is an object that requests a title.
+type Claimant struct {
+	Namespace string    // never ""
+	Name      string    // orders the objects of one namespace and age
+	Created   time.Time // zero if it is unknown
+	Match     Match
+
+	// Guards is the position, from 1, of the title in Guard.Titles that the object owns. It is 0 if the object requests the title itself.
+	Guards int
+	// Carries are the other namespaces whose traffic the object only carries.
+	Carries []string
+
+	IsLeaving   bool // it is deleted, and only waits for its finalizers
+	IsImplied   bool // it only has the name from a certificate or a listener
+	IsBeside    bool // it requests no address, but only records such as TXT
+	LacksAnswer bool // it waits for its address
+}
+
+// Match is how the answer that a Claimant requests compares with the published one.
+type Match int8
+
+// The values of Match.
+const (
+	Differs   Match = iota
+	Includes        // it requests all published addresses, with other settings or further records
+	Identical       // it requests the same answer in all views, with the same provider settings
+)
+
+// Contest is a title at one moment.
+type Contest struct {
+	// Tenure is that of the last Outcome. If none is remembered, the caller sets its Owner from the published records.
+	Tenure     Tenure
+	Claimants  []Claimant // those that are allowed to publish the name
+	Prevails   bool       // see Guard
+	HasAddress bool       // addresses are published for the Owner
+	Now        time.Time
+	Delay      time.Duration // how long the answer of a deleted object stays
+}
+
+// Outcome is the result of a Contest.
+type Outcome struct {
+	Tenure Tenure
+	// Holder is the index of the claimant by which the Owner has the title. It is -1 if the title is free, or waits for an owner whose
+	// objects are gone. The published answer then stays.
+	Holder int
+	// IsOpen means that the Holder was chosen among several namespaces now. Tied are those of them that only lose by their names, or by an
+	// unknown age.
+	IsOpen bool
+	Tied   []string
+}
+
+// Decide returns who has the title. It changes no argument.
+func (c Contest) Decide() Outcome {
+	out := c.decide(c.Tenure.at(c.Now))
+	if carried := c.carriedBy(out.Tenure.Owner); carried >= 0 {
+		out = Outcome{Tenure: out.Tenure.passedTo(c.Claimants[carried].Namespace), Holder: carried}
+	}
+	if evicted := out.Tenure.Evicted; evicted == out.Tenure.Owner || c.first(out.Tenure, in(evicted)) < 0 {
+		out.Tenure.Evicted = ""
+	}
+	return out
+}
+
+// decide is Decide before the owner yields to those whose traffic it carries.
+func (c Contest) decide(t Tenure) Outcome {
+	hasReturned := func(x Claimant) bool {
+		rank := t.rank(x.Namespace)
+		isComplete := rank < len(t.Former) && (!x.IsBeside || !t.Former[rank].IsPartial)
+		return isComplete && c.isEligible(x) && !x.LacksAnswer && x.Carries == nil
+	}
+	if returned := c.first(t, hasReturned); returned >= 0 {
+		return c.passed(t, returned)
+	}
+
+	holder := c.first(t, in(t.Owner))
+	switch {
+	case t.Owner == "":
+		return c.choose(t, c.isEligible, func(Claimant) bool { return true })
+	case holder < 0 || c.Claimants[holder].IsLeaving:
+		return c.afterDeletion(t, holder)
+	case c.first(t, in(t.Owner), c.isEligible) < 0: // a guardian prevails
+		return c.choose(t, c.isEligible)
+	}
+
+	// An owner that keeps only records such as TXT must not take the addresses from a namespace that has served them with it.
+	requestsAddress := func(x Claimant) bool { return !x.IsBeside && !x.IsLeaving }
+	keepsAddress := func(x Claimant) bool { return x.Match != Differs && c.isEligible(x) }
+	if c.HasAddress && c.first(t, in(t.Owner), requestsAddress) < 0 {
+		if next := c.first(t, requestsAddress, keepsAddress); next >= 0 {
+			return c.passed(t.without(Departure{Namespace: t.Owner, At: c.Now, IsPartial: true}), next)
+		}
+	}
+	t.Left = time.Time{}
+	return Outcome{Tenure: t, Holder: holder}
+}
+
+// afterDeletion decides about a title whose owner has no object left. leaving is one that waits for its finalizers, or -1.
+func (c Contest) afterDeletion(t Tenure, leaving int) Outcome {
+	isSuccessor := func(x Claimant) bool { return c.isEligible(x) && (leaving < 0 || !x.LacksAnswer && x.Guards == 0) }
+	next := c.first(t, isSuccessor)
+	if next < 0 && leaving >= 0 {
+		t.Left = time.Time{}
+		return Outcome{Tenure: t, Holder: leaving}
+	}
+	if t.Left.IsZero() {
+		t.Left = c.Now
+	}
+	changesNothing := next >= 0 && c.Claimants[next].Match == Identical
+	if c.Now.Before(t.Due(c.Delay)) && !changesNothing {
+		return Outcome{Tenure: t, Holder: leaving}
+	}
+	return c.choose(t.without(Departure{Namespace: t.Owner, At: t.Left}).at(c.Now), isSuccessor, func(Claimant) bool { return true })
+}
+
+// choose gives the title to the first claimant that meets the first of some conditions that any claimant meets.
+func (c Contest) choose(t Tenure, conditions ...func(Claimant) bool) Outcome {
+	for _, isCandidate := range conditions {
+		chosen := c.first(t, isCandidate)
+		if chosen < 0 {
+			continue
+		}
+		out, winner := c.passed(t, chosen), c.Claimants[chosen]
+		for _, x := range c.Claimants {
+			if x.Namespace == winner.Namespace || !isCandidate(x) || x.Guards > 0 && c.Prevails {
+				continue
+			}
+			out.IsOpen = true
+			isAsOld := x.Created.IsZero() || x.Created.Equal(winner.Created)
+			if isAsOld && c.compareRights(t, x, winner) == 0 && !slices.Contains(out.Tied, x.Namespace) {
+				out.Tied = append(out.Tied, x.Namespace)
+			}
+		}
+		slices.Sort(out.Tied)
+		return out
+	}
+	return Outcome{Tenure: t, Holder: -1}
+}
+
+func (c Contest) passed(t Tenure, to int) Outcome {
+	return Outcome{Tenure: t.passedTo(c.Claimants[to].Namespace), Holder: to}
+}
+
+// carriedBy returns the claimant to which a namespace yields, or -1 if one of its objects has the title for itself.
+func (c Contest) carriedBy(namespace string) int {
+	var carried []string
+	for _, x := range c.Claimants {
+		if x.Namespace == namespace && x.Carries == nil {
+			return -1
+		}
+		if x.Namespace == namespace {
+			carried = append(carried, x.Carries...)
+		}
+	}
+	return c.first(c.Tenure, c.isEligible, func(x Claimant) bool { return x.Carries == nil && slices.Contains(carried, x.Namespace) })
+}
+
+// isEligible reports whether the title can pass to a claimant.
+func (c Contest) isEligible(x Claimant) bool {
+	isGuardian := func(other Claimant) bool { return other.Guards > 0 }
+	if c.Prevails && slices.ContainsFunc(c.Claimants, isGuardian) {
+		return isGuardian(x)
+	}
+	return !x.IsLeaving
+}
+
+func in(namespace string) func(Claimant) bool {
+	return func(x Claimant) bool { return x.Namespace == namespace }
+}
+
+// first returns the index of the claimant with the best right among those that meet all conditions, or -1.
+func (c Contest) first(t Tenure, conditions ...func(Claimant) bool) int {
+	best := -1
+	for i, x := range c.Claimants {
+		fails := func(condition func(Claimant) bool) bool { return !condition(x) }
+		if slices.ContainsFunc(conditions, fails) {
+			continue
+		}
+		if best < 0 || cmp.Or(c.compareRights(t, x, c.Claimants[best]), compareAges(x, c.Claimants[best])) < 0 {
+			best = i
+		}
+	}
+	return best
+}
+
+// compareRights orders claimants by all that counts for more than age. A namespace that has served the name together with the last owner
+// comes before an older object with another answer.
+func (c Contest) compareRights(t Tenure, a, b Claimant) int {
+	byGuard := 0
+	if c.Prevails {
+		byGuard = a.Guards - b.Guards
+	}
+	return cmp.Or(
+		falseFirst(a.IsLeaving, b.IsLeaving), t.rank(a.Namespace)-t.rank(b.Namespace), byGuard, int(b.Match-a.Match),
+		falseFirst(a.IsImplied, b.IsImplied),
+	)
+}
+
+// compareAges orders claimants by age, and then by name. Those of unknown age come last.
+func compareAges(a, b Claimant) int {
+	return cmp.Or(
+		falseFirst(a.Created.IsZero(), b.Created.IsZero()), a.Created.Compare(b.Created),
+		strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name),
+	)
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}

@@ -1,0 +1,75 @@
+package tenancy
+
+import (
+	"slices"
+	"time"
+)
+
+// ReturnTime is how long an owner that has left can get its title back.
+const ReturnTime = time.Hour
+
+// maxFormer limits Tenure.Former.
+const maxFormer = 4
+
+// Tenure is what must be remembered about a title, because neither objects nor records show it. It is stored as JSON.
+type Tenure struct {
+	Owner string    `json:"owner,omitempty"` // a namespace; "" if the title is free
+	Left  time.Time `json:"left,omitzero"`   // since when the Owner has been away; it keeps the title for Contest.Delay
+	// Former are the owners that may return, the first one first. None has a right against those before it.
+	Former []Departure `json:"former,omitempty"`
+	// Evicted has had the title until its owner returned. Unlike those of other refused namespaces, its records do not stay.
+	Evicted string `json:"evicted,omitempty"`
+}
+
+// Departure is the end of a namespace's requests for a title.
+type Departure struct {
+	Namespace string    `json:"namespace"`
+	At        time.Time `json:"at"`
+	// IsPartial means that it has only given up the addresses, so that its other records are no return.
+	IsPartial bool `json:"partial,omitempty"`
+}
+
+// HasHistory reports whether the tenure knows more than the present owner.
+func (t Tenure) HasHistory() bool { return !t.Left.IsZero() || len(t.Former) > 0 || t.Evicted != "" }
+
+// Due returns when the wait for an owner that is away ends, or the zero time.
+func (t Tenure) Due(delay time.Duration) time.Time {
+	if t.Left.IsZero() {
+		return time.Time{}
+	}
+	return t.Left.Add(delay)
+}
+
+// at returns the tenure without the owners that can no longer return.
+func (t Tenure) at(now time.Time) Tenure {
+	if t.Left.After(now) { // the clock of another replica may be ahead
+		t.Left = now
+	}
+	t.Former = slices.DeleteFunc(slices.Clone(t.Former), func(d Departure) bool { return now.Sub(d.At) >= ReturnTime })
+	return t
+}
+
+// rank returns the position of a namespace among the former owners, or their number.
+func (t Tenure) rank(namespace string) int {
+	if i := slices.IndexFunc(t.Former, func(d Departure) bool { return d.Namespace == namespace }); i >= 0 {
+		return i
+	}
+	return len(t.Former)
+}
+
+// without returns the tenure after its owner has left.
+func (t Tenure) without(d Departure) Tenure {
+	t.Owner, t.Left = "", time.Time{}
+	t.Former = append(slices.Clip(t.Former[:min(len(t.Former), maxFormer-1)]), d)
+	return t
+}
+
+// passedTo returns the tenure with another owner. If that one returns, those that came after it lose their rights.
+func (t Tenure) passedTo(namespace string) Tenure {
+	rank := t.rank(namespace)
+	if rank < len(t.Former) && t.Owner != "" {
+		t.Evicted = t.Owner
+	}
+	t.Owner, t.Left, t.Former = namespace, time.Time{}, t.Former[:rank]
+	return t
+}
