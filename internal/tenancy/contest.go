@@ -62,8 +62,9 @@ type Outcome struct {
 func (c Contest) Decide() Outcome {
 	out := c.decide(c.Tenure.at(c.Now))
 	if carried := c.carriedBy(out.Tenure.Owner); carried >= 0 {
-		out = Outcome{Tenure: out.Tenure.passedTo(c.Claimants[carried].Namespace), Holder: carried}
+		out.Tenure, out.Holder = out.Tenure.passedTo(c.Claimants[carried].Namespace), carried
 	}
+	out.Tied = slices.DeleteFunc(out.Tied, func(namespace string) bool { return namespace == out.Tenure.Owner || c.carriedBy(namespace) >= 0 })
 	if evicted := out.Tenure.Evicted; evicted == out.Tenure.Owner || c.first(out.Tenure, in(evicted)) < 0 {
 		out.Tenure.Evicted = ""
 	}
@@ -184,7 +185,7 @@ func (c Contest) first(t Tenure, conditions ...func(Claimant) bool) int {
 		if slices.ContainsFunc(conditions, fails) {
 			continue
 		}
-		if best < 0 || cmp.Or(c.compareRights(t, x, c.Claimants[best]), compareAges(x, c.Claimants[best])) < 0 {
+		if best < 0 || cmp.Or(c.compareRights(t, x, c.Claimants[best]), CompareAges(x, c.Claimants[best])) < 0 {
 			best = i
 		}
 	}
@@ -204,8 +205,8 @@ func (c Contest) compareRights(t Tenure, a, b Claimant) int {
 	)
 }
 
-// compareAges orders claimants by age, and then by name. Those of unknown age come last.
-func compareAges(a, b Claimant) int {
+// CompareAges orders claimants by age, and then by name. Those of unknown age come last.
+func CompareAges(a, b Claimant) int {
 	return cmp.Or(
 		falseFirst(a.Created.IsZero(), b.Created.IsZero()), a.Created.Compare(b.Created),
 		strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name),

@@ -40,6 +40,27 @@ func (t Tenure) Due(delay time.Duration) time.Time {
 	return t.Left.Add(delay)
 }
 
+// Size returns about how many bytes the tenure has as JSON.
+func (t Tenure) Size() int {
+	const fieldWithTime = 64
+	size := fieldWithTime + len(t.Owner) + len(t.Evicted)
+	for _, d := range t.Former {
+		size += fieldWithTime + len(d.Namespace)
+	}
+	return size
+}
+
+// Following returns the tenure of a title that has no owner of its own, and so follows that of its guardian.
+func (t Tenure) Following(guardian Tenure) Tenure {
+	t.Owner, t.Left, t.Former = guardian.Owner, guardian.Left, slices.Clip(t.Former)
+	for _, d := range guardian.Former {
+		if t.rank(d.Namespace) == len(t.Former) {
+			t.Former = append(t.Former, d)
+		}
+	}
+	return t
+}
+
 // at returns the tenure without the owners that can no longer return.
 func (t Tenure) at(now time.Time) Tenure {
 	if t.Left.After(now) { // the clock of another replica may be ahead
@@ -67,7 +88,7 @@ func (t Tenure) without(d Departure) Tenure {
 // passedTo returns the tenure with another owner. If that one returns, those that came after it lose their rights.
 func (t Tenure) passedTo(namespace string) Tenure {
 	rank := t.rank(namespace)
-	if rank < len(t.Former) && t.Owner != "" {
+	if rank < len(t.Former) && t.Owner != "" && t.Owner != namespace {
 		t.Evicted = t.Owner
 	}
 	t.Owner, t.Left, t.Former = namespace, time.Time{}, t.Former[:rank]

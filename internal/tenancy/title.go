@@ -33,6 +33,17 @@ func TitlesOf(name, typ string, isApex IsApex) []Title {
 	return []Title{Title(name)}
 }
 
+// TitlesAt returns all titles that the records of a name can need. The first one has its addresses.
+func TitlesAt(name string, isApex IsApex) []Title {
+	switch above, isWildcard := strings.CutPrefix(name, "*."); {
+	case !isApex(above):
+		return []Title{Title(name)}
+	case isWildcard:
+		return []Title{Title(name), Title(name + challenge)}
+	}
+	return []Title{Title(name), Title(name + mail), Title(name + text)}
+}
+
 // DirectsClients reports whether clients connect to the values of a type when they open its name.
 func DirectsClients(typ string) bool { return typ == "A" || typ == "AAAA" || typ == "HTTPS" }
 
@@ -40,6 +51,14 @@ func DirectsClients(typ string) bool { return typ == "A" || typ == "AAAA" || typ
 func (t Title) Name() string {
 	name, _, _ := strings.Cut(string(t), " ")
 	return name
+}
+
+// String describes the title for users.
+func (t Title) String() string {
+	if strings.HasSuffix(string(t), mail) {
+		return "the MX records of " + t.Name()
+	}
+	return t.Name()
 }
 
 // Guard lists the titles whose owners also own another title. Whoever answers _acme-challenge.www.example.org can get a certificate for

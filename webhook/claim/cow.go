@@ -2,7 +2,9 @@ package claim
 
 import (
 	"hash/maphash"
+	"iter"
 	"maps"
+	"reflect"
 )
 
 // shardCount is the number of maps in a table. A write after a copy clones only one of them.
@@ -52,6 +54,28 @@ func (t *table[K, V]) copy() *table[K, V] {
 	}
 	c := *t
 	return &c
+}
+
+// changedSince yields the keys whose values differ from those in an earlier copy, or are only in one of both.
+func (t *table[K, V]) changedSince(earlier *table[K, V], equal func(a, b V) bool) iter.Seq[K] {
+	return func(yield func(K) bool) {
+		for i := range t.shards {
+			now, before := t.shards[i].entries, earlier.shards[i].entries
+			if reflect.ValueOf(now).UnsafePointer() == reflect.ValueOf(before).UnsafePointer() { // both still share the shard
+				continue
+			}
+			for k, v := range now {
+				if !equal(v, before[k]) && !yield(k) {
+					return
+				}
+			}
+			for k := range before {
+				if _, remains := now[k]; !remains && !yield(k) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // all yields the entries in no order.

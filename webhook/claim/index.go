@@ -290,6 +290,27 @@ func Hosts(f Facts) iter.Seq[string] {
 	}
 }
 
+// ChangedHosts yields the host names whose claims differ between two Snapshots of one index. Without an earlier one, it yields all Hosts.
+func ChangedHosts(earlier, later Facts) iter.Seq[string] {
+	before, hasEarlier := earlier.(*snapshot)
+	now, hasLater := later.(*snapshot)
+	if !hasEarlier || !hasLater {
+		return Hosts(later)
+	}
+	return func(yield func(string) bool) {
+		for host := range now.hosts.changedSince(before.hosts, slices.Equal) {
+			if !yield(host) {
+				return
+			}
+		}
+		for parent := range now.wildcards.changedSince(before.wildcards, slices.Equal) {
+			if !yield("*." + parent) {
+				return
+			}
+		}
+	}
+}
+
 // snapshot implements Facts.
 type snapshot struct {
 	refs         *table[Ref, *Claim]

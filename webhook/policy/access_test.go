@@ -100,8 +100,14 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 			name:      "the zone's own name",
 			config:    exclusiveNames,
 			owner:     ingressWith("a", "example.org"),
-			applicant: txtClaim(beforeOwner, "b", "_dmarc.example.org"),
+			applicant: txtClaim(beforeOwner, "b", acme+"example.org"),
 			message:   "belongs to",
+		},
+		{
+			name:      "mail at the zone's own name",
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "example.org"),
+			applicant: txtClaim(beforeOwner, "b", "_dmarc.example.org"),
 		},
 		{
 			name:      "a wildcard",

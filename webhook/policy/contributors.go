@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/internal/tenancy"
 )
 
 // external-dns merges the endpoints of all objects with the same host and set identifier, and names only one object in the label. This
@@ -91,9 +93,9 @@ func (req *request) hasSetID(rc *rec) bool {
 	return rc.view != allViews && requests(SetID(rc.view, rc.setID))
 }
 
-// oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
-// targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
-// to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
+// oldestPublished returns the first claim, by comesBefore, that is kept and contributes to recs. others names the claims that differ from it
+// in kind and targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves
+// from Ingresses to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
 func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requestInView, others []string) {
 	if len(hv.requests) < 2 && len(hv.host.reported) < 2 {
 		return nil, nil
@@ -105,7 +107,7 @@ func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requ
 		if !publishes(req) || req.lacksTargetFor(winner) {
 			continue
 		}
-		if oldest == nil || older(req.claim, oldest.claim) {
+		if oldest == nil || req.comesBefore(oldest, recs, winner) {
 			oldest = req
 		}
 	}
@@ -119,6 +121,18 @@ func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requ
 		}
 	}
 	return oldest, others
+}
+
+// comesBefore orders published requests: an address comes before a CNAME, as in external-dns, and then the older object.
+func (req *requestInView) comesBefore(other *requestInView, recs []rec, winner *outcome) bool {
+	hasAddress := func(r *requestInView) bool {
+		isUsable := func(target string) bool { return isAddress(target) && r.view.mayKeep(winner, target) }
+		return slices.ContainsFunc(r.selectedTargets(), isUsable) || r.isResolvedIn(recs)
+	}
+	if own := hasAddress(req); own != hasAddress(other) {
+		return own
+	}
+	return tenancy.CompareAges(claimantOf(req.claim), claimantOf(other.claim)) < 0
 }
 
 // whyOldestIsUnknown returns why the host must be held if objects of several kinds contribute to recs, and one object cannot be read. The

@@ -60,7 +60,7 @@ type Detail struct {
 	// Suspicious means that the host is held by an edit of the configuration that looks like a mistake.
 	Suspicious bool
 	// IsLagging means that the host is held for a reason that is normal for a moment: external-dns and the webhook have read different
-	// versions of its objects, or the site's address is being detected for the first time.
+	// versions of its objects, it is about to pass to another namespace, or the site's address is being detected for the first time.
 	IsLagging bool
 }
 

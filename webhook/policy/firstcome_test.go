@@ -147,13 +147,13 @@ func TestAWildcardBelongsToTheOwnerOfTheHostAbove(t *testing.T) {
 		"a local view had it first":    {host: host, wildcard: younger, holder: "blog"},
 		"a local view has refused it":  {host: host, wildcard: older, holder: "shop", isRefused: true},
 		"it is the owner's":            {host: host, wildcard: at(3, "shop/y", "*."+shop), published: host},
-		"below the apex":               {host: apex, wildcard: at(3, "blog/x", "*.example.org"), published: apex, isRefused: true},
+		"below the apex":               {host: apex, wildcard: at(3, "blog/x", "*.example.org"), published: apex},
 		"further below the apex":       {host: apex, wildcard: younger, published: apex},
 	} {
 		all, wildcard := []*claim.Claim{test.host, test.wildcard}, test.wildcard.Hosts[0]
 		facts := factsWith(all, slices.DeleteFunc(slices.Clone(all), func(c *claim.Claim) bool { return c != test.published }))
 		if test.holder != "" {
-			facts.Holders = policy.Holders{wildcard: test.holder}
+			facts.Owners = ownedBy(wildcard, test.holder)
 		}
 		r := adjust(t, exclusive(oneView()), facts, reportedFor(all)...)
 		isPublished := slices.ContainsFunc(r.Endpoints, func(e *endpoint.Endpoint) bool { return e.DNSName == wildcard })
@@ -169,7 +169,7 @@ func TestALocalViewRemembersWhoCameFirstWithoutARefusal(t *testing.T) {
 	wildcard := createdAt(3, ingress("web/x", "nginx", "*."+shop, "10.0.0.1"))
 	facts := factsWith([]*claim.Claim{first, second, wildcard}, []*claim.Claim{first, wildcard})
 	facts.Local = allViewsAreLocal
-	got := fmt.Sprint(compiled(t, exclusive(oneView())).InParts(facts).Holders(nil))
+	got := fmt.Sprint(namespacesOf(compiled(t, exclusive(oneView())).InParts(facts).Owners(nil)))
 	if got != "map[*.www.example.org:web www.example.org:blog]" {
 		t.Errorf("got %s", got)
 	}

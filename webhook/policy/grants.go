@@ -2,9 +2,9 @@ package policy
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spokedns/spokedns/internal/pattern"
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -102,15 +102,10 @@ func (gs *grants) hasLabels(g *grant, namespace string) certainty {
 // baseHost returns the host name to which a name with a label such as _acme-challenge, _dmarc or _tcp belongs: www.example.org for
 // _443._tcp.www.example.org. It returns "" for a host name, and for reserved names, which objects cannot have.
 func baseHost(name string) string {
-	tail := name // begins at the last label with an underscore, if there is one
-	if dot := strings.LastIndex(name, "._"); dot >= 0 {
-		tail = name[dot+1:]
+	if host := tenancy.HostAbove(name); host != "" && !backend.Reserved(name) {
+		return host
 	}
-	if !strings.HasPrefix(tail, "_") || backend.Reserved(name) {
-		return ""
-	}
-	_, host, _ := strings.Cut(tail, ".")
-	return host
+	return ""
 }
 
 // covers reports whether the grant includes the name, or the host name to which it belongs.

@@ -120,7 +120,7 @@ func (hv *hostInView) refusedRequestOf(record *retention.Record) *requestInView 
 	isOwnerUnknown := record.Object == (claim.Ref{})
 	for _, req := range hv.requests {
 		mayBeItsRecord := isOwnerUnknown || record.Object.Namespace == req.claim.Namespace || req.requestsExactly(record)
-		if req.refused && mayBeItsRecord && req.ruling(record.Type).Result != retention.Excluded {
+		if req.refused && !req.losesRecords && mayBeItsRecord && req.ruling(record.Type).Result != retention.Excluded {
 			return req
 		}
 	}

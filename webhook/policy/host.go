@@ -18,16 +18,17 @@ type host struct {
 	disregarded []string // annotations that are not read, to find out what the rules decide without them; set before init
 	plain       *host    // see withoutUnmetPlacements
 
-	reported   []rec          // one record for each endpoint that external-dns reports
-	recs       []rec          // the reported records, sorted and merged
-	requests   []request      // what each object requests, sorted
-	claims     []*claim.Claim // the claim of each request
-	holdReason string         // why the host must be held in all views that do not exclude it
-	isLagging  bool           // see Detail.IsLagging
-	inNoView   string         // see Detail.InNoView
-	ignored    []string       // messages about ignored annotations and classes
-	refused    []Refusal      // the claims that may not use the host
-
+	reported     []rec          // one record for each endpoint that external-dns reports
+	recs         []rec          // the reported records, sorted and merged
+	requests     []request      // what each object requests, sorted
+	claims       []*claim.Claim // the claim of each request
+	holdReason   string         // why the host must be held in all views that do not exclude it
+	isLagging    bool           // see Detail.IsLagging
+	inNoView     string         // see Detail.InNoView
+	ignored      []string       // messages about ignored annotations and classes
+	refused      []Refusal      // the claims that may not use the host
+	standings    []standing     // who has the titles of the host; nil if only one namespace has ever requested it
+	isUnreported bool           // the host is built from its objects alone, without asking what external-dns reports
 }
 
 // init builds the host of a name from the endpoints that external-dns reports for it, and returns h. Of the former host, it only keeps
@@ -78,15 +79,14 @@ func (h *host) gatherRequests(entries []entry) {
 		h.attributeUnclaimed()
 		h.holdReason = h.whyPublisherIsUnreadable()
 	}
-	names := access{run: h.run, name: h.name, requests: h.requests, keepsAnswers: h.keepsAnswers}
-	names.enforce(covering)
-	h.refused = names.refused
+	h.enforceAccess(covering)
 	for i := range h.requests {
 		h.complete(&h.requests[i])
+	}
+	h.explainRefusals()
+	for i := range h.requests {
 		h.ignored = append(h.ignored, h.requests[i].ignored...)
 	}
-	h.omitNeedlessRefusals()
-	h.nameOwners()
 }
 
 // addRequestsFromLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties

@@ -16,7 +16,7 @@ func (r *run) isLocal(view string) bool { return r.facts.Local != nil && r.facts
 
 // isStateless reports whether the view decides about the host as if it had no records.
 func (h *host) isStateless(v *view) bool {
-	if !h.run.isLocal(v.name) || h.holdReason != "" || h.run.facts.Interrupted != "" {
+	if !h.run.isLocal(v.name) || h.holdReason != "" || h.awaitsOwner() || h.run.facts.Interrupted != "" {
 		return false
 	}
 	lacksFormerTarget := func(e danglingEdit) bool { return e.IsOfTarget() && e.Rule.View == v.name }

@@ -2,7 +2,6 @@ package policy_test
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 
@@ -52,46 +51,10 @@ func TestHolderOfANameComesBeforeTheOldestObject(t *testing.T) {
 		createdAt(ownerCreated, ingress("shop/pay", "nginx", localHost, "10.0.0.2")),
 	}
 	for holder, want := range map[string]string{"shop": "[blog]", "blog": "[shop]", "deleted": "[shop]"} {
-		facts := policy.Facts{Claims: objects(claims...), Published: records(), Holders: policy.Holders{localHost: holder}}
+		facts := policy.Facts{Claims: objects(claims...), Published: records(), Owners: ownedBy(localHost, holder)}
 		if got := refusedAt(adjust(t, exclusive(oneView()), facts, reportedFor(claims)...), localHost); fmt.Sprint(got) != want {
 			t.Errorf("holder %s: got refusals of %s, want %s", holder, got, want)
 		}
-	}
-}
-
-func TestHoldersLastAsLongAsTheContest(t *testing.T) {
-	blog, shop := ingress("blog/news", "nginx", localHost), ingress("shop/pay", "nginx", localHost)
-	ofShop, ofBlog := policy.Holders{localHost: "shop"}, policy.Holders{localHost: "blog"}
-	refusal := []policy.Refusal{{Claim: blog, Holder: shop, Host: localHost}}
-	for name, c := range map[string]struct {
-		objects      *cluster
-		refused      []policy.Refusal
-		before, want policy.Holders
-	}{
-		"a rival appears":          {objects(blog, shop), refusal, nil, ofShop},
-		"the holder changes":       {objects(blog, shop), refusal, ofBlog, ofShop},
-		"both lose their address":  {objects(blog, shop), nil, ofShop, ofShop},
-		"objects cannot be read":   {objects().deny("ingress", "forbidden"), nil, ofShop, ofShop},
-		"the rival is deleted":     {objects(shop), nil, ofShop, nil},
-		"the holder is deleted":    {objects(blog), nil, ofShop, nil},
-		"names.allow refuses blog": {objects(blog), []policy.Refusal{{Claim: blog, Host: localHost}}, nil, nil},
-	} {
-		rules, facts := compiled(t, exclusive(oneView())), policy.Facts{Claims: c.objects, Holders: c.before}
-		if got := rules.InParts(facts).Holders(c.refused); len(got) > 0 {
-			t.Errorf("%s: got %v without a local view", name, got)
-		}
-		facts.Local = allViewsAreLocal
-		if got := rules.InParts(facts).Holders(c.refused); !maps.Equal(got, c.want) {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
-		}
-	}
-
-	for i := range 10_000 {
-		refusal = append(refusal, policy.Refusal{Claim: shop, Holder: blog, Host: fmt.Sprint("a", i, ".example.org")})
-	}
-	got := compiled(t, exclusive(oneView())).InParts(policy.Facts{Local: allViewsAreLocal, Holders: ofShop}).Holders(refusal)
-	if len(got) < 1000 || len(got) > 2000 || got[localHost] != "shop" {
-		t.Errorf("got %d holders and %q; want as many as fit into a Lease, including the earlier one", len(got), got[localHost])
 	}
 }
 
@@ -132,7 +95,7 @@ func TestAnImpliedWildcardOnlyOwnsItsNameWhileItIsPublished(t *testing.T) {
 	} {
 		s := test.situation
 		s.otherView, s.config = internalView, "names: {exclusive: true, fromCertificates: true}"
-		s.facts = policy.Facts{Local: func(view string) bool { return view == "internal" }, Holders: policy.Holders{wildcard: test.holder}}
+		s.facts = policy.Facts{Local: func(view string) bool { return view == "internal" }, Owners: ownedBy(wildcard, test.holder)}
 		r, err := s.parts(t).Adjust(reportedFor(parseObjects(t, s.objects)), nil)
 		var inLocalView []string
 		for _, e := range r.Endpoints {
@@ -160,20 +123,4 @@ func TestOnlyALocalViewForgetsTheAddressOfADeletedTarget(t *testing.T) {
 		"it exists":             following(true, false, "node/a 192.0.2.1"),
 		"the view is not local": following(false, true, "node/a 192.0.2.1"),
 	})
-}
-
-func TestWhichHoldersAreRemembered(t *testing.T) {
-	for _, s := range []situation{
-		{objects: "ingress/a/x; ingress/b/x", want: "a"},
-		{objects: "ingress/a/x; ingress/a/y"},
-		{objects: "ingress/b/x; ingress/c/x", want: "b"},
-		{objects: "ingress/b/x"},
-		{unreadable: "ingress", want: "a"},
-	} {
-		s.config = "names: {exclusive: true}"
-		s.facts = policy.Facts{Local: allViewsAreLocal, Holders: policy.Holders{wwwHost: "a", "outside.test": "a"}}
-		if got := s.parts(t).Holders(nil); got[wwwHost] != s.want || got["outside.test"] != "" {
-			t.Errorf("%s: got %v, want %q", s.objects+s.unreadable, got, s.want)
-		}
-	}
 }

@@ -12,7 +12,7 @@ func (p *Policy) AdviceToShare(name, namespace, otherNamespace string) string {
 }
 
 // Grants reports whether names.allow lets a namespace publish a name, although otherNamespace owns ownedName. ownedName is the name
-// itself, or one of its BaseHosts.
+// itself, or that of one of its guardians.
 func (p Parts) Grants(namespace, name, otherNamespace, ownedName string) bool {
 	if p.run.grants.mayShare(otherNamespace, namespace, name) {
 		return true

@@ -57,6 +57,7 @@ func (p Parts) decideHost(name string, entries []entry) error {
 		}
 		if h == nil { // once for all views, and only if a view needs it
 			h = p.host.init(p.run, name, entries, nothingNoticed)
+			p.run.standings.add(h.standings, p.run.facts.Owners)
 		}
 		inView := p.inView.init(h, v)
 		decided, isDecided, err := inView.publish(p.part)

@@ -17,7 +17,7 @@
 //
 // Parts.decideHost takes these steps for each name:
 //
-//  1. host.init finds the requests, refuses those that may not use the name (access), and gives each its state (classify).
+//  1. host.init finds the requests, refuses those that may not use the name (contest), and gives each its state (classify).
 //  2. hostInView.decide applies the rules to each request (ruling.go), and combines the outcomes to a verdict (verdict.go).
 //  3. A publisher converts the verdict to endpoints. If it holds existing records, a review asks package retention which of them stay.
 //  4. hostInView.decision describes the verdict for users.
@@ -162,8 +162,15 @@ type Facts struct {
 	IsPublic func(view, name string) bool
 	// Local reports whether each replica has its own copy of a view. Its names then only depend on the objects. nil: no view is local.
 	Local func(view string) bool
-	// Holders is the last result of Parts.Holders, of this replica or of the leader.
-	Holders Holders
+	// IsApex reports whether the canonical name is a zone of any view. nil: views have only the zones of the configuration.
+	IsApex func(name string) bool
+	// Owners is the last result of Parts.Owners, of this replica or of the leader.
+	Owners Owners
+	// Now is the time of the decision. DeleteAfter is how long a name stays as it is before it passes to another namespace.
+	Now         time.Time
+	DeleteAfter time.Duration
+	// AssumesAges means that the objects are not created yet, so that it is unknown which of two equally old ones will come first.
+	AssumesAges bool
 	// RestoreEnds is until when the objects of existing records may still be restored. It is zero afterwards.
 	RestoreEnds time.Time
 	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.

@@ -136,6 +136,22 @@ func (hv *hostInView) lessPreferred(order kindOrder, preferred *requestInView) (
 	return requests, names
 }
 
+// excludeLeaving excludes the objects that only wait for their finalizers, if another one can serve the name.
+func (hv *hostInView) excludeLeaving() {
+	var leaving []*requestInView
+	for _, req := range hv.requests {
+		if req.claim.IsTerminating && req.affectsAddress() && !req.isDropped() {
+			leaving = append(leaving, req)
+		}
+	}
+	canServe := func(req *requestInView) bool {
+		return !req.claim.IsTerminating && req.affectsAddress() && !req.isDropped() && !req.lacksUsableTarget() && req.hasReportedAddress()
+	}
+	if leaving != nil && slices.ContainsFunc(hv.requests, canServe) {
+		hv.reevaluateAs(standby, leaving)
+	}
+}
+
 // reevaluateAs gives some requests a new role, and updates the outcomes of all. A request on standby is not published.
 func (hv *hostInView) reevaluateAs(newRole role, requests []*requestInView) {
 	for _, req := range requests {

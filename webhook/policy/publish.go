@@ -403,6 +403,10 @@ func (p *publisher) mayRepresent(req *requestInView, rc *rec) bool {
 	switch {
 	case req.claim.Name == "", req.refused:
 		return false
+	case rc.isAddressOrCNAME() && req.isGuest:
+		return false
+	case !rc.isAddressOrCNAME() && p.host.hasGuests() && otherValues(req.claim, p.host.name, rc.typ) == nil:
+		return false
 	case p.verdict.action == Hold:
 		return true
 	case req.isDropped():

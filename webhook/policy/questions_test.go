@@ -138,9 +138,6 @@ func TestGrantsBesideAnotherCluster(t *testing.T) {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}
-	if got := fmt.Sprint(policy.BaseHosts(acme+wwwHost), policy.BaseHosts(wwwHost)); got != "[www.example.org *.www.example.org] []" {
-		t.Errorf("got the base hosts %s", got)
-	}
 }
 
 func TestTheAnnotationForSharing(t *testing.T) {

@@ -3,9 +3,11 @@ package policy
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
@@ -17,7 +19,8 @@ type Refusal struct {
 	Host      string
 	HasGrants bool // names.allow is set
 
-	beside *claim.Claim // without a Holder: the object that would own the name even if the claim's namespace were allowed to publish it
+	through tenancy.Title // the title by which the owner has the name; "": the name itself
+	beside  *claim.Claim  // without a Holder: the object that would own the name even if the claim's namespace were allowed to publish it
 }
 
 // String returns the reason, and the setting that would allow the name.
@@ -28,8 +31,8 @@ func (r Refusal) String() string {
 		return denial + ". To allow it, " + adviceToGrant(r.HasGrants, r.Host, r.Claim.Namespace)
 	}
 	owner := "namespace " + holder.Namespace
-	if bases := BaseHosts(r.Host); bases != nil && !holder.Requests(r.Host) {
-		owner = "the owner of " + bases[0] + ", " + owner
+	if r.through != "" && !holder.Requests(r.Host) {
+		owner = "the owner of " + r.through.String() + ", " + owner
 	}
 	subject := r.Host
 	if r.Holder == nil {
@@ -37,21 +40,6 @@ func (r Refusal) String() string {
 	}
 	advice := adviceToGrant(r.HasGrants, r.Host, holder.Namespace, r.Claim.Namespace)
 	return fmt.Sprintf("%s belongs to %s, by %s. To share it, %s", subject, owner, refText(holder), advice)
-}
-
-// nameOwners tells the namespaces without a grant who has the name, because a grant alone would not give it to them.
-func (h *host) nameOwners() {
-	for i := range h.refused {
-		if r := &h.refused[i]; r.Holder == nil && h.run.reservesNames() {
-			owner := oldestAllowed(h.requests, anyRequest)
-			for _, base := range BaseHosts(h.name) {
-				owner = cmp.Or(owner, h.run.ownerOf(base))
-			}
-			if owner != nil {
-				r.beside = owner.claim
-			}
-		}
-	}
 }
 
 // adviceToGrant returns how to allow a host to one namespace, or to several together.
@@ -70,25 +58,101 @@ func adviceToGrant(hasGrants bool, host string, namespaces ...string) string {
 	return `set names: {allow: [{hosts: ["*"]}, {` + entry + `}]}` + inChart
 }
 
-// omitNeedlessRefusals does not report the refusals by which an object loses nothing. Teams can split a host by paths, or share one
-// certificate, and that needs no warning. The owner still decides alone.
-func (h *host) omitNeedlessRefusals() {
+// explainRefusals decides what the objects that do not own the name are told. Teams can split a host by paths, or share one certificate,
+// and that needs no warning. The owner still decides alone.
+func (h *host) explainRefusals() {
+	for i := range h.standings {
+		h.holdIfOrderMatters(&h.standings[i])
+	}
+	isOwner := func(other *request) bool { return !other.refused && !other.isGuest }
 	for i := range h.requests {
-		if req := &h.requests[i]; req.refused && h.isSatisfied(req) {
-			h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return r.Claim == req.claim && r.Holder != nil })
+		req := &h.requests[i]
+		isItsRefusal := func(r Refusal) bool { return r.Claim == req.claim }
+		if req.refused && h.isSatisfied(req, func(other *request) bool { return !other.refused }) {
+			h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return isItsRefusal(r) && r.Holder != nil })
+		}
+		if !isOwner(req) && !req.claim.IsTerminating && !slices.ContainsFunc(h.refused, isItsRefusal) {
+			h.ignoreSettings(req, isOwner)
+		}
+	}
+	for i := range h.refused { // a grant alone would not give the name to a namespace
+		if r := &h.refused[i]; r.Holder == nil && h.standings != nil && h.standings[0].holder != nil {
+			r.beside, r.through = h.standings[0].holder.claim, h.standings[0].through
 		}
 	}
 }
 
-// isSatisfied reports whether each view either excludes a request, or publishes for another one what it would publish for this one.
-func (h *host) isSatisfied(req *request) bool {
-	for i := range h.run.policy.views {
-		v := h.run.viewFor(&h.run.policy.views[i], h.name)
-		refused := requestInView{request: req, host: h, view: v, recs: h.recs}
-		if !h.run.covers(v, h.name) || refused.ruling(addressTypes).Result == retention.Excluded && len(req.claim.Others[h.name]) == 0 {
+// holdIfOrderMatters holds a name whose objects are not created yet, if their order decides about its answer.
+func (h *host) holdIfOrderMatters(s *standing) {
+	if s.tied == nil {
+		return
+	}
+	namespaces := sortedSet(append(slices.Clone(s.tied), s.tenure.Owner))
+	mayLose := func(req request) bool {
+		return slices.Contains(namespaces, tenantOf(req.claim)) && slices.ContainsFunc(namespaces, func(winner string) bool {
+			return winner != tenantOf(req.claim) && !h.isSatisfied(&req, func(other *request) bool { return tenantOf(other.claim) == winner })
+		})
+	}
+	if !slices.ContainsFunc(h.requests, mayLose) {
+		return
+	}
+	why := "the namespaces " + strings.Join(namespaces, " and ") + " contest the name, and the object that is created first gets it. " +
+		"To share it, " + adviceToGrant(h.run.policy.HasGrants(), h.name, namespaces...)
+	for i := range h.requests {
+		if req := &h.requests[i]; slices.Contains(namespaces, tenantOf(req.claim)) {
+			req.refused, req.whyUncertain = false, why
+			h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return r.Claim == req.claim })
+		}
+	}
+	s.isKept = false
+}
+
+// ignoreSettings reports the annotations of an object that only have an effect on the name's owner, unless that has them, too.
+func (h *host) ignoreSettings(req *request, isOwner func(*request) bool) {
+	settings := publishingAnnotations(req.claim, h.name)
+	for i := range h.requests {
+		if owner := &h.requests[i]; isOwner(owner) {
+			ofOwner := publishingAnnotations(owner.claim, h.name)
+			maps.DeleteFunc(settings, func(name, value string) bool { return ofOwner[name] == value })
+		}
+	}
+	if len(settings) == 0 || h.isSatisfied(req, func(*request) bool { return false }) { // no view would publish the object anyway
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		req.ignore(name, settings[name], "it has no effect, because another namespace owns "+h.name)
+	}
+	if req.isGuest {
+		req.texts.pause, req.overrides.ttl, req.overrides.share, req.overrides.order = "", 0, nil, nil
+	}
+}
+
+// publishingAnnotations returns the annotations of an object that change how a host is published, by their names without the prefix.
+// It omits those that choose the answer and the views, whose effect isSatisfied compares.
+func publishingAnnotations(c *claim.Claim, host string) map[string]string {
+	settings := map[string]string{}
+	for key, value := range c.Annotations {
+		name := key[strings.Index(key, "/")+1:]
+		if (key == newerPrefix+name || key == olderPrefix+name) && (name == "ttl" || propertyName(key, name, value) != "") {
+			settings[name] = lesser(settings[name], value)
+		}
+	}
+	for name, value := range c.HostProperties[host] {
+		settings[strings.Replace(name, "/", "-", 1)] = value
+	}
+	maps.DeleteFunc(settings, func(name, value string) bool {
+		return name == "webhook-target" || name == "webhook-view" || name == "webhook-pause" && !pauses(value)
+	})
+	return settings
+}
+
+// isSatisfied reports whether each view either excludes a request, or publishes for one of some others what it would publish for this one.
+func (h *host) isSatisfied(req *request, isPublished func(*request) bool) bool {
+	for inView := range h.viewsOf(req) {
+		if inView.ruling(addressTypes).Result == retention.Excluded && len(req.claim.Others[h.name]) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(h.requests, func(other request) bool { return !other.refused && refused.isAnsweredBy(&other) }) {
+		if !slices.ContainsFunc(h.requests, func(other request) bool { return isPublished(&other) && inView.isAnsweredBy(&other) }) {
 			return false
 		}
 	}

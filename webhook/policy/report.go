@@ -46,7 +46,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	}
 	out.Detail = hv.host.detailOf(decided)
 	if out.Detail != nil {
-		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason
+		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason || isHeld && hv.host.awaitsOwner()
 		awaitsDetection := isHeld && (decided.isPending || hv.host.run.sites[out.Site].V4.IsPending)
 		out.Detail.IsLagging = awaitsObjects || awaitsDetection
 	}

@@ -32,6 +32,8 @@ type request struct {
 
 	yields       bool   // the object only implies the name; see run.yields
 	refused      bool   // the claim is not allowed to use the name
+	losesRecords bool   // it is refused, and its existing records do not stay: it has given way to the owner
+	isGuest      bool   // it only has records such as MX beside the addresses of another namespace
 	whyUncertain string // why it is unknown whether the claim is allowed to use the name
 }
 
@@ -56,6 +58,9 @@ const (
 	objectMissing                   // only the object's name is known
 	namespaceMissing                // only the object's kind is known
 )
+
+// mayOwnName reports whether the request is an object's, and is not refused yet. The configuration needs no grant, and owns no name.
+func (req *request) mayOwnName() bool { return !req.refused && !req.yields && !req.isOfConfiguration() }
 
 // hasUnknownClassOrGateways reports whether the object may have any class, or further Gateways.
 func (req *request) hasUnknownClassOrGateways() bool {

@@ -19,6 +19,7 @@ type run struct {
 	descriptions map[described]description  // nil until it is needed
 	unreadable   map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
 	addresses    map[namespacedAddress]bool // of all objects; nil until they are needed
+	standings    standings                  // what Parts.Owners needs of the decisions so far
 }
 
 func newRun(p *Policy, f Facts) *run {
@@ -40,6 +41,14 @@ func (r *run) covers(v *view, name string) bool {
 		return r.facts.Covers(v.name, name)
 	}
 	return slices.ContainsFunc(v.zones, func(zone string) bool { return backend.InZone(name, zone) })
+}
+
+// isApex reports whether the canonical name is a zone of any view.
+func (r *run) isApex(name string) bool {
+	if r.facts.IsApex != nil {
+		return r.facts.IsApex(name)
+	}
+	return slices.ContainsFunc(r.policy.views, func(v view) bool { return slices.Contains(v.zones, name) })
 }
 
 // isUnreadable reports whether the view's zone for the canonical name cannot be read now.

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
 // outcome is what a view decides about one request, which is one object (its claim) that requests one host.
@@ -162,7 +163,8 @@ func (hv *hostInView) applyRules() verdict {
 	hv.evaluate()
 	dropped := hv.droppedBesideOthers()
 
-	// Requests of a less preferred kind, or without ready endpoints, give way to the others.
+	// Requests that are being deleted, of a less preferred kind, or without ready endpoints, give way to the others.
+	hv.excludeLeaving()
 	ready := hv.readiness()
 	chosen := hv.applyPreference(ready)
 	needReady, failing := hv.excludeUnready(ready)
@@ -224,7 +226,8 @@ func (hv *hostInView) droppedBesideOthers() (dropped []claim.Ref) {
 		return nil
 	}
 	for _, req := range hv.requests {
-		if req.affectsAddress() && req.isDropped() && !req.yields {
+		isExcludedAnyway := req.refused && req.ruling(addressTypes).Result == retention.Excluded
+		if (req.affectsAddress() && req.isDropped() || isExcludedAnyway) && !req.yields {
 			dropped = append(dropped, req.claim.Ref)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
 )
 
@@ -55,13 +54,12 @@ func (s *Server) storedState(ctx context.Context) (stored savedState, _ error) {
 	return stored, err
 }
 
-// ReadChoices gives a run on copies the members of combined targets that the running webhook uses, if it can read them.
+// ReadChoices gives a run on copies the members of combined targets and the owners of names that the running webhook has chosen, if it
+// can read them.
 func (s *Server) ReadChoices(ctx context.Context) {
-	if len(policy.Combined(s.Configuration().Targets)) == 0 {
-		return
-	}
 	if stored, err := s.storedState(ctx); err == nil {
 		s.combined.Resume(stored.Combined)
+		s.Current().Provider().RestoreTenures(stored.Tenures)
 	}
 }
 

@@ -332,6 +332,7 @@ func (s *Server) newProvider(
 		}
 		if !s.copies.Delays {
 			c.DeleteAfter = 0 // show the final result at once
+			c.AssumesAges = !s.copies.OfCluster
 		}
 	} else {
 		c.DryRun = f.DryRun

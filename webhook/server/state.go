@@ -15,7 +15,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/events"
@@ -28,13 +27,14 @@ import (
 // savedState is what protects names and must survive a restart or a change of the leader. docs/design lists what else protects names, and
 // where that is stored.
 type savedState struct {
+	view.Tenures
+
 	Deletions  []deletion.Blocked           `json:"blockedDeletions,omitempty"`
 	Targets    healthcheck.State            `json:"targets,omitempty"`
 	Combined   combined.State               `json:"combinedTargets,omitzero"`
 	Backends   map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits      view.Edits                   `json:"edits,omitzero"`
 	Created    view.Created                 `json:"created,omitempty"`
-	Holders    policy.Holders               `json:"holders,omitempty"`
 	Silences   []view.Silence               `json:"silentClusters,omitempty"`
 	Events     events.Open                  `json:"openEvents,omitempty"`
 	Restore    savedRestore                 `json:"restore,omitzero"`
@@ -131,7 +131,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 		p.RestoreBlockedDeletions(before.Deletions)
 		p.RestoreEdits(before.Edits)
 		p.RestoreCreated(before.Created)
-		p.RestoreHolders(before.Holders)
+		p.RestoreTenures(before.Tenures)
 		p.RestoreSilences(before.Silences)
 		s.resumeRestore(p, before.Restore)
 	}
@@ -215,7 +215,7 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{
 		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
-		Holders: p.Holders(), Silences: p.Silences(), LocalZones: p.LocalZones(), Combined: s.combined.State(),
+		Tenures: p.Tenures(), Silences: p.Silences(), LocalZones: p.LocalZones(), Combined: s.combined.State(),
 	}
 	s.mu.Unlock()
 	if ends := p.RestoreEnds(); !ends.IsZero() {
@@ -288,7 +288,7 @@ func (s *Server) followLeader(ctx context.Context) error {
 	var state savedState
 	_ = json.Unmarshal([]byte(text), &state) // the leader reports a state that it cannot read
 	p := s.Current().Provider()
-	p.RestoreHolders(state.Holders)
+	p.RestoreTenures(state.Tenures)
 	s.resumeRestore(p, state.Restore)
 	if err == nil {
 		s.state.leaderZones.Store(&state.LocalZones)

@@ -55,7 +55,6 @@ type adjuster struct {
 	addresses       *addressTracker
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
-	holders         *holders
 
 	lastError    atomic.Pointer[error]        // nil if the last Adjust has succeeded
 	noticedHosts atomic.Pointer[NoticedHosts] // of the last Adjust
@@ -130,6 +129,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
+	a.facts.tenures.set(call.deciding.Owners(kept.names()))
 	if !known.RestoreEnds.IsZero() && call.showsAllObjects(kept) {
 		a.facts.restore.end(began)
 	}
@@ -159,7 +159,7 @@ func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
 	snapshot := input.snapshot
 	others, policies := a.guard.otherClustersIn(snapshot), a.sharing.lastSharePolicies(snapshot)
 	return &adjusting{
-		adjuster: a, adjustInput: input, others: others, policies: policies,
+		adjuster: a, adjustInput: input, deciding: a.rules.InParts(input.known), others: others, policies: policies,
 		fitter:          &fitter{views: a.views, registry: a.registry, snapshot: snapshot, policies: policies, others: others},
 		comparer:        &comparer{views: a.views, registry: a.registry, manages: a.manages, snapshot: snapshot, others: others},
 		round:           a.decisionLog.newRound(nameCount),

@@ -21,6 +21,7 @@ import (
 type adjusting struct {
 	*adjuster
 	adjustInput
+	deciding policy.Parts // the rules with the facts of this Adjust
 	fitter   *fitter
 	comparer *comparer
 
@@ -41,12 +42,11 @@ type adjusting struct {
 //
 // external-dns waits for the response, so each part is published while the rules decide the next one.
 func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], respond func([]*endpoint.Endpoint)) error {
-	rules := a.rules.InParts(a.known)
 	var publishErr error
 	var publishing errgroup.Group
 	defer func() { _ = publishing.Wait() }() // also if the rules panic
 	for part := range parts {
-		result, err := rules.Adjust(part.endpoints, part.withoutAddress)
+		result, err := a.deciding.Adjust(part.endpoints, part.withoutAddress)
 		if err := cmp.Or(publishing.Wait(), err); err != nil {
 			return err
 		}
@@ -78,7 +78,6 @@ func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	a.others.addTo(ctx, a.log, decided, last)
 	a.results.set(decided)
 	a.round.end(ctx, a.log, a.metrics)
-	a.holders.Store(new(a.rules.InParts(a.known).Holders(refusalsOf(a.special))))
 }
 
 // noteDecisions keeps what publish and conclude need of the decisions of a part.
@@ -170,21 +169,8 @@ func (a *adjusting) decidedUpTo(kept retained) time.Time {
 // stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
 func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
 	allDecided := a.adjuster.allDecided // the stored function must not keep a, and with it the request, in memory
-	stable := !a.otherSources && !kept.isPending && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+	stable := !a.otherSources && !kept.isPending && a.facts.tenures.get().Due.IsZero() &&
+		!slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 	return func() bool { return stable && insync.Predictable(claims) && allDecided(claims) }
-}
-
-// refusalsOf returns the objects that are not allowed to use their names, once for each name, even if the name is in several views.
-func refusalsOf(decisions []policy.Decision) []policy.Refusal {
-	var all []policy.Refusal
-	lastHost := ""
-	for i := range decisions {
-		d := &decisions[i]
-		if d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != lastHost {
-			all = append(all, d.Detail.Refused...)
-			lastHost = d.Host
-		}
-	}
-	return all
 }

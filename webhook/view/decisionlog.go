@@ -195,6 +195,7 @@ type decisionRound struct {
 	currentRulings map[uint64]*Ruling
 	counts         map[[2]string]int  // number of names, by view and action
 	failing        map[string]int     // number of names with a failing health check, by view
+	denied         map[string]int     // number of names that an object is not allowed to use, by view
 	changed        int                // number of decisions that are new or have changed
 	logged         map[slog.Level]int // number of these that are logged; the others must not displace the warnings
 }
@@ -206,7 +207,7 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	return &decisionRound{
 		decisionLog: l, before: l.Reasons, start: time.Now().Unix(), previousStart: l.lastStart,
 		current: make(map[uint64]Decision, max(names, len(l.Decisions))), currentRulings: map[uint64]*Ruling{},
-		counts: map[[2]string]int{}, failing: map[string]int{}, logged: map[slog.Level]int{},
+		counts: map[[2]string]int{}, failing: map[string]int{}, denied: map[string]int{}, logged: map[slog.Level]int{},
 	}
 }
 
@@ -280,6 +281,9 @@ func (round *decisionRound) count(d *policy.Decision) {
 	if d.Detail != nil && d.Detail.Failing != "" {
 		round.failing[d.View]++
 	}
+	if d.Detail != nil && len(d.Detail.Refused) > 0 {
+		round.denied[d.View]++
+	}
 }
 
 // store adds a decision to the round, and reports whether it differs from the last decision about its name, or has become unusual.
@@ -323,6 +327,9 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 		if view, action := key[0], policy.Action(key[1]); action == policy.Hold {
 			l.counted = append(l.counted, countIn(problem.NamesHeld, view, n, "names are held"))
 		}
+	}
+	for view, n := range round.denied {
+		l.counted = append(l.counted, countIn(problem.RecordsRefused, view, n, "names are requested by a namespace that may not use them"))
 	}
 	failing := gauge.NewUpdate(m.failing)
 	for view, n := range round.failing {

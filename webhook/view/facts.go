@@ -19,7 +19,7 @@ type factSource struct {
 	views     *zones.Views
 	edits     *editMonitor
 	confirmed *confirmations
-	holders   *holders
+	tenures   *tenures
 	restore   *restore
 	deletions *deletion.Tracker
 }
@@ -50,10 +50,11 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 	c := f.config
 	facts := policy.Facts{
 		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
-		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Holders: f.holders.get(), Interrupted: f.interruption(),
+		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Interrupted: f.interruption(),
+		Owners: f.tenures.get(), Now: time.Now(), DeleteAfter: c.DeleteAfter, AssumesAges: c.AssumesAges,
 	}
 	if c.AwaitsRestore && c.DeleteAfter > 0 {
-		facts.RestoreEnds = f.restore.endsAfter(time.Now())
+		facts.RestoreEnds = f.restore.endsAfter(facts.Now)
 	}
 	if c.LastDefaultClass != nil {
 		facts.LastDefaultClass = c.LastDefaultClass()
@@ -80,6 +81,7 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 	facts.Encrypted = snapshot.HasEncryptedOwner
 	facts.Reverted = f.deletions.Reverted(zoneOf)
 	facts.Covers = func(view, name string) bool { return zoneOf(view, name) != "" }
+	facts.IsApex = func(name string) bool { return isApex(f.views, snapshot.Zoning, name) }
 	facts.IsPublic = func(view, name string) bool {
 		return backend.IsPublic(f.views.ByName[view].Backend, zoneOf(view, name))
 	}
@@ -93,6 +95,14 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 			return !inUse
 		}
 	}
+}
+
+// isApex reports whether a name is a zone of any view.
+func isApex(views *zones.Views, zoning *zones.Zoning, name string) bool {
+	return slices.ContainsFunc(views.All, func(v *zones.View) bool {
+		zone, _ := zoning.ZoneOf(v, name)
+		return zone == name
+	})
 }
 
 // keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust.

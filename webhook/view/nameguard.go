@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/exclusive"
@@ -147,7 +148,13 @@ func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snap
 // addOwnershipRecords adds the records that show whether another cluster has the addresses of a name or of its host, in all views.
 // The host of _acme-challenge.www.example.org is www.example.org.
 func (g *nameGuard) addOwnershipRecords(to zones.Refresh, zoning *zones.Zoning, name string) {
-	for _, host := range append(policy.BaseHosts(name), name) {
+	hosts, hasApex := []string{name}, func(name string) bool { return isApex(g.views, zoning, name) }
+	for _, title := range tenancy.TitlesAt(name, hasApex) {
+		for _, guardian := range title.Guard(hasApex).Titles {
+			hosts = append(hosts, guardian.Name())
+		}
+	}
+	for _, host := range hosts {
 		for _, typ := range exclusive.AddressTypes() {
 			for _, v := range g.views.All {
 				to.Add(zoning, v, backend.Key{Name: g.registry.TextName(host, typ), Type: endpoint.RecordTypeTXT})

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/exclusive"
@@ -100,17 +101,18 @@ func adviceForTakenName(v *zones.View) string {
 		`or set overrides.share and give the object the annotation webhook-share: "true"`
 }
 
-// holdersFor returns the clusters that have the name of a record or the host that it belongs to, such as www for
+// holdersFor returns the clusters that have the title of a record or of its guardian, such as www for
 // _acme-challenge.www. It omits other clusters if names.allow lets the namespace publish the record beside theirs.
 func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []exclusive.Holder {
-	holders := o.holdersOf(record.Name)
-	for _, host := range policy.BaseHosts(record.Name) {
-		if policy.IsWildcardOf(record.Name, host) && len(holders) > 0 { // it stays with the cluster that had it first
-			break
-		}
-		if ofHost := o.holdersOf(host); len(ofHost) > 0 {
-			holders = append(holders, ofHost...)
-			break
+	titles := tenancy.TitlesOf(record.Name, record.Type, o.isApex)
+	holders := o.holdersOf(titles[0])
+	if guard := titles[len(titles)-1].Guard(o.isApex); !backend.Reserved(record.Name) && (guard.Prevails || len(holders) == 0) {
+		// Ownership records do not show who came first, so the host comes before its wildcard.
+		for _, title := range slices.SortedFunc(slices.Values(guard.Titles), func(a, b tenancy.Title) int { return len(a) - len(b) }) {
+			if ofGuardian := o.holdersOf(title); len(ofGuardian) > 0 {
+				holders = append(holders, ofGuardian...)
+				break
+			}
 		}
 	}
 	return slices.DeleteFunc(holders, func(h exclusive.Holder) bool {
@@ -121,13 +123,15 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 	})
 }
 
-func (o *otherClusters) holdersOf(host string) (holders []exclusive.Holder) {
+func (o *otherClusters) isApex(name string) bool { return isApex(o.views, o.snapshot.Zoning, name) }
+
+func (o *otherClusters) holdersOf(title tenancy.Title) (holders []exclusive.Holder) {
 	for _, v := range o.views.All {
 		if !v.Local { // other clusters cannot see it, so it gives this one no name
-			holders = append(holders, o.snapshot.Holders(v, host)...)
+			holders = append(holders, o.snapshot.Holders(v, title.Name())...)
 		}
 	}
-	return holders
+	return slices.DeleteFunc(holders, func(h exclusive.Holder) bool { return tenancy.TitlesOf(h.Name, h.Type, o.isApex)[0] != title })
 }
 
 // checkOwnerIsReadable returns an error if no cluster seems to have a name, but a zone that could show its owner cannot be read.

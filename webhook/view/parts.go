@@ -67,7 +67,7 @@ func (p *Provider) connectWriting() {
 		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, save: c.Save,
 	}
 	p.facts = &factSource{
-		config: c, views: views, edits: p.edits, confirmed: &p.confirmed, holders: &p.holders, restore: &p.restore, deletions: p.deletions,
+		config: c, views: views, edits: p.edits, confirmed: &p.confirmed, tenures: &p.tenures, restore: &p.restore, deletions: p.deletions,
 	}
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
@@ -102,7 +102,6 @@ func (p *Provider) connectRequests() {
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
 		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
-		holders: &p.holders,
 		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{

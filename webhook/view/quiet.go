@@ -12,9 +12,9 @@ import (
 )
 
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in this
-// version of the object index, all its changes were made, and no deletion is due.
+// version of the object index, all its changes were made, and no deletion or handover is due.
 func (p *Provider) Quiet(version uint64) bool {
-	return p.synchronization.IsInSync(version) && !p.deletions.AnyDue(time.Now())
+	return p.synchronization.IsInSync(version) && !p.deletions.AnyDue(time.Now()) && !p.tenures.isDue(time.Now())
 }
 
 // Settled reports whether the last synchronization had the zones as they were last listed, and its result can only change if an object, a

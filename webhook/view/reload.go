@@ -25,7 +25,7 @@ type lasting struct {
 
 	ruleEdits          ruleEdits
 	confirmed          confirmations
-	holders            holders
+	tenures            tenures
 	restore            restore
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory

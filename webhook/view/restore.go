@@ -41,7 +41,7 @@ func (a *adjusting) showsAllObjects(kept retained) bool {
 	isHeld := func(d policy.Decision) bool { return d.Action == policy.Hold }
 	knowsZones := a.facts.config.Found == nil && !a.snapshot.Zoning.HasUnused()
 	knowsRecords := knowsZones && a.registry.UsesTXTRecords() && a.registry.Owner() != "default"
-	return knowsRecords && len(kept.reviewed) == 0 && len(a.known.Holders) == 0 && !slices.ContainsFunc(a.special, isHeld)
+	return knowsRecords && len(kept.reviewed) == 0 && !a.facts.tenures.get().AwaitsRestore && !slices.ContainsFunc(a.special, isHeld)
 }
 
 func (r *restore) get() time.Time {

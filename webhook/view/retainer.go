@@ -95,6 +95,14 @@ type retained struct {
 	besideOtherCluster map[zones.ViewZone]bool // the zones in which the heartbeat of another cluster keeps records
 }
 
+// names returns the names of the records that are not requested.
+func (r retained) names() (names []string) {
+	for i := range r.reviewed {
+		names = append(names, r.reviewed[i].Name)
+	}
+	return names
+}
+
 // announced returns the kept names about which the users of their objects should know: all, or those with one of some causes.
 func (r retained) announced(causes ...retention.Cause) (names []requestedName) {
 	for i := range r.reviewed {

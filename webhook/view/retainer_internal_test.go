@@ -27,7 +27,7 @@ func retainerWith(t *testing.T, records ...string) (*retainer, adjustInput) {
 		rails: deletion.Settings{Limit: deletion.Limit{Share: 1}, DeleteAfter: time.Minute},
 		facts: &factSource{
 			config: &Config{Registry: lister.Registry}, views: &lister.Views, edits: edits, confirmed: &confirmations{}, deletions: tracker,
-			holders: &holders{},
+			tenures: &tenures{},
 		},
 
 		whyOwnerIDIsInUse: func(context.Context, *zones.Content, string) string { return "" },

@@ -88,6 +88,8 @@ type Config struct {
 	MinDeletes int
 	// DeleteAfter is how long a name is kept after the last object that requests it was deleted (rails.deleteAfter).
 	DeleteAfter time.Duration
+	// AssumesAges is policy.Facts.AssumesAges.
+	AssumesAges bool
 	// AwaitsRestore keeps the names of absent objects for RestoreTime after the first synchronization, or as ResumeRestore says.
 	AwaitsRestore bool
 	// KeepAddresses is how long a name keeps the address of an object that has lost it (rails.keepAddresses). Names with the address of a

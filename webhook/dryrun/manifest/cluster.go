@@ -30,8 +30,8 @@ func (o *Objects) addClusterFields(before *Objects) {
 	}
 }
 
-// setCreationTimes fills in missing creation times. Objects that existed before keep theirs. New objects are newer than all others, and a
-// second apart in the order of the files.
+// setCreationTimes fills in missing creation times. Objects that existed before keep theirs. New objects are newer than all others, and
+// equally old, because no tool promises to create them in the order of the files.
 func (o *Objects) setCreationTimes(before *Objects) {
 	newest := newestCreationTime(slices.Concat(before.all, o.all))
 	previous := map[identity]metav1.Time{}
@@ -39,13 +39,13 @@ func (o *Objects) setCreationTimes(before *Objects) {
 		previous[identityOf(u)] = u.GetCreationTimestamp()
 	}
 
-	for i, u := range o.all {
+	for _, u := range o.all {
 		if specified := u.GetCreationTimestamp(); !specified.IsZero() {
 			continue
 		}
 		created, existed := previous[identityOf(u)]
 		if !existed {
-			created = metav1.NewTime(newest.Add(time.Duration(i+1) * time.Second))
+			created = metav1.NewTime(newest.Add(time.Second))
 		}
 		u.SetCreationTimestamp(created)
 	}
