@@ -59,6 +59,11 @@ alerts:
     for: 15m
     severity: warning
     summary: '{{ "{{ $value }}" }} names of view {{ "{{ $labels.view }}" }} have records that external-dns does not own and so does not update: {{ "{{ $labels.reason }}" }}.'
+  - alert: SpokednsNamesRefused
+    expr: 'max by (view) (spokedns_problems{problem=~"$kinds", {{ $of }}}) > 0'
+    for: 15m
+    severity: warning
+    summary: 'Objects request names of view {{ "{{ $labels.view }}" }} that belong to another namespace, or that names.allow forbids.'
   - alert: SpokednsOwnerSilent
     expr: 'max by (view, zone, owner) (spokedns_silent_owner_names{ {{- $of -}} }) > 0'
     for: 30m

@@ -50,6 +50,7 @@ func alertCases(chart string) []alertCase {
 			{"SpokednsOwnerSilent", `spokedns_silent_owner_names{view="v", zone="z", owner="spoke-2", %s}`, "2x120", "0x120"},
 			{"SpokednsClusterLost", `spokedns_problems{problem="ClusterLost", view="v", zone="z", %s}`, "1x120", "0x120"},
 			{"SpokednsNamesLeftAlone", `spokedns_names_left_alone{view="v", reason="without owner", %s}`, "2x120", "0x120"},
+			{"SpokednsNamesRefused", `spokedns_problems{problem="NamesRefused", view="v", %s}`, "1x120", "0x120"},
 			{"SpokednsNamesFailing", `spokedns_names_failing{view="v", %s}`, "2x120", "0x120"},
 			{"SpokednsEndpointsRefused", `spokedns_endpoints_refused{view="v", reason="invalid", %s}`, "3x120", "0x120"},
 			{"SpokednsZonesWait", `spokedns_zones{view="v", state="waiting", %s}`, "1x120", "0x120"},

@@ -87,7 +87,7 @@ func (c *contest) findRecords() {
 			continue
 		}
 		for _, e := range h.recordsOf(c.title, v.name) {
-			if record := h.run.retentionRecordOf(v.name, h.name, e); record.HasOwnership && c.showsOwner(record) {
+			if record := h.run.retentionRecordOf(v.name, h.name, e); record.HasOwnership && c.showsOwner(record, e.RecordType) {
 				c.records = append(c.records, record)
 			}
 		}
@@ -95,13 +95,15 @@ func (c *contest) findRecords() {
 }
 
 // showsOwner reports whether a published record gives the title to the namespace of its object.
-func (c *contest) showsOwner(record *retention.Record) bool {
-	h := c.host
+func (c *contest) showsOwner(record *retention.Record, typ string) bool {
+	h, isOfOtherCluster := c.host, c.host.run.facts.IsOfOtherCluster
 	isWatched, whyUnreadable := h.run.facts.Claims.Watched(record.Object.Kind)
 	hasYielded := func(req request) bool { return req.yields && req.claim.Ref == record.Object }
 	switch {
 	case record.Object == claim.Ref{}, record.Object == configurationRef(), slices.ContainsFunc(h.requests, hasYielded):
 		return false
+	case isOfOtherCluster != nil && isOfOtherCluster(record.View, record.Name, typ, record.SetID): // its object has never been here
+		return c.requestsOf(record.Object.Namespace) != nil
 	case h.isUnreported && !isWatched && whyUnreadable == "": // nothing would show that its object still exists
 		return false
 	case record.Type == addressTypes && c.title != tenancy.Title(h.name): // the CNAME of a load balancer answers no challenge
@@ -155,9 +157,6 @@ func (c *contest) decide() standing {
 	}
 
 	s := standing{title: c.title, tenure: out.Tenure, isEstablished: last.Owner != "" || last.HasHistory()}
-	if facts.AssumesAges && len(out.Tied) > 0 {
-		s.tied = out.Tied
-	}
 	if out.Holder >= 0 {
 		s.holder = requests[out.Holder]
 		if i := slices.IndexFunc(c.guardians, func(g standing) bool { return g.holder == s.holder }); i >= 0 {
@@ -170,7 +169,11 @@ func (c *contest) decide() standing {
 		return unchanged
 	}
 	c.enforce(&s, claimants)
-	c.chooseWhatIsKept(&s, follows, isContested)
+	if facts.AssumesAges && len(out.Tied) > 0 {
+		s.tied = out.Tied
+	} else {
+		c.chooseWhatIsKept(&s, follows, isContested)
+	}
 	return s
 }
 
@@ -231,7 +234,11 @@ func (c *contest) requestsOf(namespace string) (all []*request) {
 // lastTenure completes the title's own tenure. A title without an owner follows its guardian. Otherwise, it belongs to the only namespace
 // that requested it in the last synchronization, even if no view has published it.
 func (c *contest) lastTenure(own tenancy.Tenure, isProven bool) (_ tenancy.Tenure, follows bool) {
-	isEstablished := func(g standing) bool { return g.isEstablished && g.tenure.Owner != "" }
+	facts := &c.host.run.facts
+	isEstablished := func(g standing) bool {
+		mayComeFirst := func(req *request) bool { return g.holder != nil && req.claim.Created.Equal(g.holder.claim.Created) }
+		return g.isEstablished && g.tenure.Owner != "" && (!facts.AssumesAges || !slices.ContainsFunc(c.requests, mayComeFirst))
+	}
 	i := slices.IndexFunc(c.guardians, isEstablished)
 	if i < 0 {
 		i = slices.IndexFunc(c.guardians, func(g standing) bool { return g.tenure.HasHistory() })
@@ -239,8 +246,8 @@ func (c *contest) lastTenure(own tenancy.Tenure, isProven bool) (_ tenancy.Tenur
 	if own.Owner == "" && i >= 0 && !c.hasOwnGrant() {
 		return own.Following(c.guardians[i].tenure), true
 	}
-	earlier := c.host.run.facts.Owners.Objects
-	if isProven || earlier == nil {
+	earlier := facts.Owners.Objects
+	if isProven || earlier == nil || facts.AssumesAges {
 		return own, false
 	}
 	for _, object := range withoutWildcards(earlier.ByHost(c.host.name), c.host.name) {

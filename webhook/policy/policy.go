@@ -136,6 +136,8 @@ type Facts struct {
 	// RecordObject returns the object for which a record of the view is published, such as "ingress/shop/front". setID is without the view's
 	// part, as SplitSetID returns it. nil: all are unknown.
 	RecordObject func(view, name, typ, setID string) (object string, known bool)
+	// IsOfOtherCluster reports whether another owner ID has a record, which is given as for RecordObject. nil: none has.
+	IsOfOtherCluster func(view, name, typ, setID string) bool
 	// Encrypted reports whether RecordObject lacks the objects of a name, because its ownership records are encrypted. nil: none is.
 	Encrypted func(view, name string) bool
 

@@ -62,7 +62,7 @@ func adviceToGrant(hasGrants bool, host string, namespaces ...string) string {
 // and that needs no warning. The owner still decides alone.
 func (h *host) explainRefusals() {
 	for i := range h.standings {
-		h.holdIfOrderMatters(&h.standings[i])
+		h.holdIfOrderMatters(h.standings[i])
 	}
 	isOwner := func(other *request) bool { return !other.refused && !other.isGuest }
 	for i := range h.requests {
@@ -83,7 +83,7 @@ func (h *host) explainRefusals() {
 }
 
 // holdIfOrderMatters holds a name whose objects are not created yet, if their order decides about its answer.
-func (h *host) holdIfOrderMatters(s *standing) {
+func (h *host) holdIfOrderMatters(s standing) {
 	if s.tied == nil {
 		return
 	}
@@ -104,7 +104,6 @@ func (h *host) holdIfOrderMatters(s *standing) {
 			h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return r.Claim == req.claim })
 		}
 	}
-	s.isKept = false
 }
 
 // ignoreSettings reports the annotations of an object that only have an effect on the name's owner, unless that has them, too.

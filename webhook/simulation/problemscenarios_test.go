@@ -206,6 +206,10 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			cause:  inOrder(removing("o1"), waiting(time.Minute), addByHand, original),
 			repair: func(s *stage) { s.network.servers[0].Remove(parentZone, backend.Key{Name: www, Type: "A"}) }, state: status.LeftAlone,
 		},
+		problem.NamesRefused: {
+			cause:  putting(object{Name: "o2", Kind: "ingress", Namespace: "b", Hosts: []string{www}, Addresses: []string{"198.51.100.66"}}),
+			repair: removing("o2"), state: status.Published,
+		},
 		problem.NamesHeld: {cause: putting(wwwAt("198.51.100.2").annotated("webhook-pause", "true")), repair: moved, state: status.Held},
 		problem.NamesFailing: {
 			setup: checked(), cause: starting(addressDown, checkedAddresses()[0]), repair: ending(addressDown, checkedAddresses()[0]),

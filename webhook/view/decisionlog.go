@@ -329,7 +329,7 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 		}
 	}
 	for view, n := range round.denied {
-		l.counted = append(l.counted, countIn(problem.RecordsRefused, view, n, "names are requested by a namespace that may not use them"))
+		l.counted = append(l.counted, countIn(problem.NamesRefused, view, n, "names are requested by a namespace that may not use them"))
 	}
 	failing := gauge.NewUpdate(m.failing)
 	for view, n := range round.failing {

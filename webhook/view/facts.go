@@ -89,6 +89,9 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 		owner := snapshot.OwnerOf(f.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
 		return owner.Object(), owner.ID != ""
 	}
+	facts.IsOfOtherCluster = func(view, name, typ, setID string) bool {
+		return snapshot.OwnerOf(f.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID}).State == zones.Other
+	}
 	if snapshot.Zoning.HasUnused() {
 		facts.Unreadable = func(view, name string) bool {
 			_, inUse := snapshot.Zoning.ZoneOf(f.views.ByName[view], name)

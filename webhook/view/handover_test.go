@@ -131,15 +131,20 @@ func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
 	dns.checkShopNamespace(t, "old")
 }
 
-func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
-	dns := withOldShop(t, twoViewsWith(policy.Names{Exclusive: new(true)}))
-	former := shopOf("old", "A", "203.0.113.66")
-	current := shopOf("new", "A", "203.0.113.1")
-	dns.setObjects([]object{current})
-	dns.settle(t)
-	dns.setObjects([]object{former, current})
-	dns.settle(t)
-	dns.checkShopNamespace(t, "new")
+func TestFormerNamespaceOnlyGetsTheNameBackWithinAnHour(t *testing.T) {
+	for away, want := range map[time.Duration]string{59 * time.Minute: "old", time.Hour: "new"} {
+		synctest.Test(t, func(t *testing.T) {
+			dns := withOldShop(t, twoViewsWith(policy.Names{Exclusive: new(true)}))
+			former := shopOf("old", "A", "203.0.113.66")
+			current := shopOf("new", "A", "203.0.113.1")
+			dns.setObjects([]object{current})
+			dns.settle(t)
+			time.Sleep(away)
+			dns.setObjects([]object{former, current})
+			dns.settle(t)
+			dns.checkShopNamespace(t, want)
+		})
+	}
 }
 
 func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {

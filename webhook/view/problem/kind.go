@@ -45,6 +45,7 @@ const (
 	OwnerSilent          Kind = "OwnerSilent"
 	EditSelectsNothing   Kind = "EditSelectsNothing"
 	NamesLeftAlone       Kind = "NamesLeftAlone"
+	NamesRefused         Kind = "NamesRefused"
 	NamesHeld            Kind = "NamesHeld"
 	NamesFailing         Kind = "NamesFailing"
 	RecordsRefused       Kind = "RecordsRefused"

@@ -130,6 +130,9 @@ var table = []Definition{{
 	Kind: NamesLeftAlone, Severity: Warning, Patience: Briefly, Check: "owners", Alert: "SpokednsNamesLeftAlone",
 	Meaning: "Requested names have records that external-dns does not own", Names: []string{leftAlone}, IsSummary: true,
 }, {
+	Kind: NamesRefused, Severity: Warning, Patience: NoEvents, Check: "names", Alert: "SpokednsNamesRefused",
+	Meaning: "Objects request names that their namespaces may not use", Names: []string{refused}, IsSummary: true,
+}, {
 	Kind: NamesHeld, Severity: Warning, Patience: NoEvents, Check: "names", Alert: "SpokednsNamesWait",
 	Meaning: "Names are paused, or information about them is missing", Names: []string{held}, IsSummary: true,
 }, {

@@ -1,0 +1,58 @@
+package view
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/internal/tenancy"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func leftAt(second int) tenancy.Tenure {
+	return tenancy.Tenure{Former: []tenancy.Departure{{Namespace: "shop", At: time.Unix(int64(second), 0).UTC()}}}
+}
+
+// afterRestart returns the tenures that a process finds in a text.
+func afterRestart(t *testing.T, text []byte) map[tenancy.Title]tenancy.Tenure {
+	t.Helper()
+	var stored Tenures
+	if err := json.Unmarshal(text, &stored); err != nil {
+		t.Fatal(err)
+	}
+	var next tenures
+	next.restore(stored)
+	return next.get().Tenures
+}
+
+func TestTheHoldersOfRelease09AreRead(t *testing.T) {
+	got := afterRestart(t, []byte(`{"holders":{"www.example.org":"shop"}}`))
+	if diff := cmp.Diff(map[tenancy.Title]tenancy.Tenure{"www.example.org": {Owner: "shop"}}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestTheMostImportantTenuresFitIntoALease(t *testing.T) {
+	interim := leftAt(0)
+	interim.Owner = "blog"
+	all := map[tenancy.Title]tenancy.Tenure{"www.example.org": interim}
+	for i := range 10_000 {
+		all[tenancy.Title(fmt.Sprint("a", i, ".example.org"))] = tenancy.Tenure{Owner: "blog"}
+		all[tenancy.Title(fmt.Sprint("b", i, ".example.org"))] = leftAt(i)
+	}
+	var first tenures
+	first.set(policy.Owners{Tenures: all})
+	text, err := json.Marshal(first.toStore())
+	if err != nil || len(text) > 80<<10 || len(first.toStore().Owners) < 1000 || len(first.toStore().Handovers) < 200 {
+		t.Fatalf("got %d bytes with %d owners, and %v", len(text), len(first.toStore().Owners), err)
+	}
+	got := afterRestart(t, text)
+	for _, title := range []tenancy.Title{"www.example.org", "a0.example.org", "b9999.example.org"} {
+		if diff := cmp.Diff(all[title], got[title]); diff != "" {
+			t.Errorf("%s: %s", title, diff)
+		}
+	}
+}
