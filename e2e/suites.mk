@@ -103,7 +103,7 @@ ifeq ($(KIND),pods)
 SIMULATIONS ?= TestRandomPodsGiveTheSameAnswers
 endif
 SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomFailoversKeepAllProperties \
-               TestRandomIntendedChangesArrive TestRandomSlipsCostNoRecords \
+               TestRandomIntendedChangesArrive TestRandomSlipsCostNoRecords TestRandomOrdinaryWorkIsNeverInTheWay \
                TestRandomCombinedTargetsFollowTheirMembers TestRandomWrappedTargetsKeepAllProperties
 .PHONY: simulate
 simulate: ## Run HISTORIES=10000 random histories of each kind, on all cores

@@ -6,7 +6,8 @@
 // webhook publishes in empty zones. The files fleet*_test.go have a second kind of history, with several clusters on the same zones. The
 // files intent*_test.go have a third, in which nothing fails, and each change has to arrive in time. The files pods*_test.go compare the
 // local name servers of several pods. The files slips*_test.go have many names, default settings, and mistakes, restores and copies.
-// The files combined*_test.go have targets with members that fail. They are the only ones with a model of the expected records.
+// The files combined*_test.go have targets with members that fail. In the files ordinary*_test.go, teams that mean well deploy, move and
+// share names. Only these two kinds have a model of the expected records.
 //
 //	go test ./webhook/simulation                              the histories of make test FULL=1
 //	go test ./webhook/simulation -first=5000 -histories=100   the histories of other seeds

@@ -51,6 +51,11 @@ func TestRandomSlipsCostNoRecords(t *testing.T) {
 	runSeeds(t, defaultSlips, generateSlips, simulateSlips)
 }
 
+func TestRandomOrdinaryWorkIsNeverInTheWay(t *testing.T) {
+	const defaultOrdinary = defaultHistories / 4
+	runSeeds(t, defaultOrdinary, generateOrdinary, simulateOrdinary)
+}
+
 func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
 	const defaultPods = defaultHistories / 20
 	runSeeds(t, defaultPods, generatePods, simulatePods)
