@@ -53,7 +53,9 @@ func (p project) events(number int) []workEvent {
 	}
 	if p.Carrier != "" {
 		kind := map[purpose]string{redirectRoute: "httproute", controllerService: "service"}[p.Carrier]
-		s.apply(workObject{project: &p, purpose: p.Carrier, kind: kind, namespace: "platform", name: s.newName("carrier"), address: s.app.address})
+		carrier := s.app
+		carrier.purpose, carrier.kind, carrier.namespace, carrier.name = p.Carrier, kind, "platform", s.newName("carrier")
+		s.apply(carrier)
 		s.now += 20 * time.Second
 	}
 	s.deploy()
@@ -99,7 +101,7 @@ func (s *workScript) do(j job) {
 	case splitHost:
 		// A guest with another answer would find that the carrier has the host whenever the team is away.
 		if s.guest == nil && !s.IsMail && j.Guest != "" && (s.Carrier == "" || j.Guest == equalGuest && s.app.kind == "ingress") {
-			s.now += time.Second // the team came first
+			s.now += settlingTime() // the team has the host first
 			s.guest = &workObject{project: s.project, purpose: j.Guest, kind: "ingress", namespace: s.newName("guest"), name: "paths"}
 			s.updateGuest()
 		}
@@ -188,7 +190,9 @@ func (s *workScript) dismissGuest() {
 	}
 }
 
-func (s *workScript) apply(o workObject) { s.events = append(s.events, workEvent{at: s.now, object: o}) }
+func (s *workScript) apply(o workObject) {
+	s.events = append(s.events, workEvent{at: s.now, object: o})
+}
 
 func (s *workScript) removeAfter(d time.Duration, o workObject) {
 	s.events = append(s.events, workEvent{at: s.now + d, object: o, isRemoval: true})
