@@ -42,7 +42,7 @@ const (
 	// These are the chart's interval and maxWait.
 	workInterval, workMaxWait = 900 * time.Millisecond, 10 * time.Second
 	workReaction              = 2*workMaxWait + 2*time.Second
-	workCheckInterval         = 5 * time.Second
+	workCheckInterval         = 10 * time.Second
 )
 
 // ordinaryRun is one execution of an ordinaryHistory.

@@ -128,7 +128,7 @@ func (g *generator) project(p project) project {
 	for range pick(g, 0, 1, 2, 2, 3, 4) {
 		j := job{
 			Task: pick(g, uninstallApp, reinstallApp, reinstallApp, replaceObject, splitHost, moveNamespace, moveNamespace, switchKind),
-			Wait: cmp.Or(maybe(g, 1, 65*time.Minute), g.seconds(0, 5, 20, 45, 90, 180)),
+			Wait: g.seconds(0, 5, 20, 45, 90, 120),
 			Gap:  g.seconds(0, 2, 10, 25, 45, 120), Delay: g.seconds(0, 0, 3, 20, 60),
 			Finalizer: maybe(g, 30, pick(g, 10*time.Second, 2*time.Minute, forEver)), TextLag: g.seconds(-40, -5, 0, 0, 5, 90),
 			DeleteFirst: g.chance(35), NewAddress: g.chance(50),
@@ -136,12 +136,12 @@ func (g *generator) project(p project) project {
 		switch isFirst := len(p.Jobs) == 0; {
 		case j.Task == splitHost || isFirst && g.chance(25):
 			j = job{Wait: j.Wait, Task: splitHost, Guest: pick(g, equalGuest, internalGuest, unpublishedGuest)}
-		case j.Task == reinstallApp && g.chance(6):
+		case j.Task == reinstallApp && g.chance(4):
 			j.Gap = pick(g, 12*time.Minute, 50*time.Minute, 65*time.Minute)
 		case j.Task == replaceObject:
 			j = job{Wait: j.Wait, Task: j.Task, Gap: g.seconds(0, 1, 5), Delay: g.seconds(0, 3, 20)}
 		case !isFirst && p.Jobs[len(p.Jobs)-1].Task == moveNamespace && g.chance(40):
-			j.Task = moveBack
+			j.Task, j.Wait = moveBack, cmp.Or(maybe(g, 10, 65*time.Minute), j.Wait)
 		}
 		p.Jobs = append(p.Jobs, j)
 	}

@@ -26,6 +26,8 @@ func (e workEvent) String() string {
 		return fmt.Sprintf("%v: apply %s (%s) for %s without an address", e.at, o.id(), o.purpose, o.Host)
 	case o.isLeaving:
 		return fmt.Sprintf("%v: %s is deleted, and waits for its finalizer", e.at, o.id())
+	case o.kind == "crd":
+		return fmt.Sprintf("%v: apply %s with %v", e.at, o.id(), o.records())
 	}
 	return fmt.Sprintf("%v: apply %s (%s) for %s with the address %q", e.at, o.id(), o.purpose, o.Host, o.address)
 }
