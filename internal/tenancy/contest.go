@@ -23,6 +23,7 @@ type Claimant struct {
 	IsImplied   bool // it only has the name from a certificate or a listener
 	IsBeside    bool // it requests no address, but only records such as TXT
 	LacksAnswer bool // it waits for its address
+	Repeats     bool // its namespace requests all records besides addresses that the owner still requests
 }
 
 // Match is how the answer that a Claimant requests compares with the published one.
@@ -31,6 +32,7 @@ type Match int8
 // The values of Match.
 const (
 	Differs   Match = iota
+	SameViews       // it requests other addresses, in the views that have some
 	Includes        // it requests all published addresses, with other settings or further records
 	Identical       // it requests the same answer in all views, with the same provider settings
 )
@@ -41,7 +43,7 @@ type Contest struct {
 	Tenure     Tenure
 	Claimants  []Claimant // those that are allowed to publish the name
 	Prevails   bool       // see Guard
-	HasAddress bool       // addresses are published for the Owner
+	HasAddress bool       // the Owner had addresses until this decision
 	Now        time.Time
 	Delay      time.Duration // how long the answer of a deleted object stays
 }
@@ -91,17 +93,32 @@ func (c Contest) decide(t Tenure) Outcome {
 	case c.first(t, in(t.Owner), c.isEligible) < 0: // a guardian prevails
 		return c.choose(t, c.isEligible)
 	}
-
-	// An owner that keeps only records such as TXT must not take the addresses from a namespace that has served them with it.
-	requestsAddress := func(x Claimant) bool { return !x.IsBeside && !x.IsLeaving }
-	keepsAddress := func(x Claimant) bool { return x.Match != Differs && c.isEligible(x) }
-	if c.HasAddress && c.first(t, in(t.Owner), requestsAddress) < 0 {
-		if next := c.first(t, requestsAddress, keepsAddress); next >= 0 {
-			return c.passed(t.without(Departure{Namespace: t.Owner, At: c.Now, IsPartial: true}), next)
-		}
+	if c.first(t, in(t.Owner), requestsAddress) < 0 {
+		return c.withoutAddress(t, holder)
 	}
 	t.Left = time.Time{}
 	return Outcome{Tenure: t, Holder: holder}
+}
+
+func requestsAddress(x Claimant) bool { return !x.IsBeside && !x.IsLeaving }
+
+// withoutAddress decides about a title whose owner only requests records such as TXT. If it has just given up its addresses, it may be
+// moving. So the title passes to a namespace that has served these addresses, too, or has a copy of the remaining records.
+func (c Contest) withoutAddress(t Tenure, holder int) Outcome {
+	if c.HasAddress {
+		t = t.withFormer(Departure{Namespace: t.Owner, At: c.Now, IsPartial: true})
+	}
+	t.Left = time.Time{}
+	continuesIt := func(x Claimant) bool { return x.Match >= Includes || x.Repeats && !x.LacksAnswer }
+	next, rank := c.first(t, requestsAddress, c.isEligible, continuesIt), t.rank(t.Owner)
+	if next < 0 || rank == len(t.Former) {
+		return Outcome{Tenure: t, Holder: holder}
+	}
+	if t.Left = t.Former[rank].At; c.Claimants[next].Match < Includes && c.Now.Before(t.Due(c.Delay)) {
+		return Outcome{Tenure: t, Holder: holder}
+	}
+	t.Owner = ""
+	return c.passed(t, next)
 }
 
 // afterDeletion decides about a title whose owner has no object left. leaving is one that waits for its finalizers, or -1.
@@ -115,11 +132,16 @@ func (c Contest) afterDeletion(t Tenure, leaving int) Outcome {
 	if t.Left.IsZero() {
 		t.Left = c.Now
 	}
+	if rank := t.rank(t.Owner); rank < len(t.Former) && t.Former[rank].IsPartial { // its addresses have gone first
+		t.Left = t.Former[rank].At
+	}
 	changesNothing := next >= 0 && c.Claimants[next].Match == Identical
 	if c.Now.Before(t.Due(c.Delay)) && !changesNothing {
 		return Outcome{Tenure: t, Holder: leaving}
 	}
-	return c.choose(t.without(Departure{Namespace: t.Owner, At: t.Left}).at(c.Now), isSuccessor, func(Claimant) bool { return true })
+	t = t.withFormer(Departure{Namespace: t.Owner, At: t.Left}).at(c.Now)
+	t.Owner, t.Left = "", time.Time{}
+	return c.choose(t, isSuccessor, func(Claimant) bool { return true })
 }
 
 // choose gives the title to the first claimant that meets the first of some conditions that any claimant meets.
@@ -192,16 +214,21 @@ func (c Contest) first(t Tenure, conditions ...func(Claimant) bool) int {
 	return best
 }
 
-// compareRights orders claimants by all that counts for more than age. A namespace that has served the name together with the last owner
-// comes before an older object with another answer.
+// compareRights orders claimants by all that counts for more than age. The next owner is the one with which clients notice the least, so
+// a namespace that has served the name together with the last owner comes before an older object with another answer. Among those, one
+// with further records comes first, because the others lose nothing by that.
 func (c Contest) compareRights(t Tenure, a, b Claimant) int {
 	byGuard := 0
 	if c.Prevails {
 		byGuard = a.Guards - b.Guards
 	}
+	hasFurtherRecords := func(x Claimant) bool {
+		return x.Match > Differs && slices.ContainsFunc(c.Claimants, func(y Claimant) bool { return y.Namespace == x.Namespace && y.IsBeside })
+	}
 	return cmp.Or(
-		falseFirst(a.IsLeaving, b.IsLeaving), t.rank(a.Namespace)-t.rank(b.Namespace), byGuard, int(b.Match-a.Match),
-		falseFirst(a.IsImplied, b.IsImplied),
+		falseFirst(a.IsLeaving, b.IsLeaving), t.rank(a.Namespace)-t.rank(b.Namespace), byGuard,
+		cmp.Compare(min(b.Match, Includes), min(a.Match, Includes)), falseFirst(hasFurtherRecords(b), hasFurtherRecords(a)),
+		cmp.Compare(b.Match, a.Match), falseFirst(a.IsImplied, b.IsImplied),
 	)
 }
 

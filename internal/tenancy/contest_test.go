@@ -22,13 +22,15 @@ func claimants(words []string) (all []tenancy.Claimant) {
 		is := func(trait string) bool { return slices.Contains(parts[1:], trait) }
 		x := tenancy.Claimant{
 			Namespace: parts[0], Name: word, Created: time.Unix(int64(word[0]), 0),
-			IsLeaving: is("leaving"), IsImplied: is("implied"), IsBeside: is("beside"), LacksAnswer: is("pending"),
+			IsLeaving: is("leaving"), IsImplied: is("implied"), IsBeside: is("beside"), LacksAnswer: is("pending"), Repeats: is("copy"),
 		}
 		switch {
 		case is("same"):
 			x.Match = tenancy.Identical
 		case is("similar"):
 			x.Match = tenancy.Includes
+		case is("views"):
+			x.Match = tenancy.SameViews
 		case is("guard"):
 			x.Guards = 1
 		}
@@ -65,28 +67,32 @@ func play(t *testing.T, history string, prevails bool) string {
 
 func TestTheLaws(t *testing.T) {
 	for name, c := range map[string]struct{ history, want string }{
-		"the first one stays":           {"0s shop, 1s blog shop", "shop shop"},
-		"the oldest gets a new name":    {"0s shop blog", "blog"},
-		"a certificate comes last":      {"0s shop blog:implied", "shop"},
-		"a replacement":                 {"0s shop, 1s blog shop, 1s blog, 29s blog shop:pending, 1h blog shop", "shop shop (shop) shop shop"},
-		"a move":                        {"0s shop, 1s blog, 29s blog, 1s blog", "shop (shop) (shop) blog"},
-		"a move with the same answer":   {"0s shop, 1s blog web:same", "shop web"},
-		"a move with other settings":    {"0s shop, 1s blog web:similar, 30s blog web:similar", "shop (shop) web"},
-		"a finalizer":                   {"0s shop, 1s blog shop:leaving, 30s blog shop:leaving, 1s blog shop:leaving", "shop shop blog blog"},
-		"a finalizer without successor": {"0s shop, 1s shop:leaving, 2h blog:pending shop:leaving, 1s blog shop:leaving", "shop shop shop shop"},
-		"a reinstallation":              {"0s shop, 1s ops, 1m ops, 1m ops shop:pending, 1m ops shop, 1s shop", "shop (shop) ops ops shop!ops shop"},
-		"a return to a late rival":      {"0s shop, 1s, 1m, 1m blog, 57m blog shop", "shop (shop) - blog shop!blog"},
-		"a return to a free name":       {"0s shop, 1s, 1m, 1m blog shop:pending", "shop (shop) - shop"},
-		"a name that is given up":       {"0s shop, 1s blog, 1m blog, 59m blog shop", "shop (shop) blog blog"},
-		"no right for the interim":      {"0s shop, 1s ops:same, 1s web:same, 1s web shop, 1s ops shop", "shop ops web shop!web shop"},
-		"a reinstallation after a move": {"0s web, 1s shop:same, 1s ops, 1m ops, 1m ops shop", "web shop (shop) ops shop!ops"},
-		"a TXT record is left":          {"0s shop, 1s shop:beside web:similar, 1s shop:beside web, 1s shop web", "shop web web shop!web"},
-		"a TXT record keeps the host":   {"0s shop, 1s shop:beside blog, 1h shop:beside blog", "shop shop shop"},
-		"a carrier yields to its route": {"0s network:carrier, 1s blog network:carrier shop, 1s blog network:carrier shop", "network shop shop"},
-		"a carrier yields to no other":  {"0s network, 1s blog network", "network network"},
-		"a carrier has a second object": {"0s network, 1s network network:carrier shop", "network network"},
-		"a carrier does not return":     {"0s network, 1s shop:same, 1s network:carrier shop", "network shop shop"},
-		"a wildcard came first":         {"0s web, 1s shop:guard web", "web web"},
+		"the first one stays":            {"0s shop, 1s blog shop", "shop shop"},
+		"the oldest gets a new name":     {"0s shop blog", "blog"},
+		"a certificate comes last":       {"0s shop blog:implied", "shop"},
+		"a replacement":                  {"0s shop, 1s blog shop, 1s blog, 29s blog shop:pending, 1h blog shop", "shop shop (shop) shop shop"},
+		"a move":                         {"0s shop, 1s blog, 29s blog, 1s blog", "shop (shop) (shop) blog"},
+		"a move with the same answer":    {"0s shop, 1s blog web:same", "shop web"},
+		"a move with other settings":     {"0s shop, 1s blog web:similar, 30s blog web:similar", "shop (shop) web"},
+		"a finalizer":                    {"0s shop, 1s blog shop:leaving, 30s blog shop:leaving, 1s blog shop:leaving", "shop shop blog blog"},
+		"a finalizer without successor":  {"0s shop, 1s shop:leaving, 2h blog:pending shop:leaving, 1s blog shop:leaving", "shop shop shop shop"},
+		"a reinstallation":               {"0s shop, 1s ops, 1m ops, 1m ops shop:pending, 1m ops shop, 1s shop", "shop (shop) ops ops shop!ops shop"},
+		"a return to a late rival":       {"0s shop, 1s, 1m, 1m blog, 57m blog shop", "shop (shop) - blog shop!blog"},
+		"a return to a free name":        {"0s shop, 1s, 1m, 1m blog shop:pending", "shop (shop) - shop"},
+		"a name that is given up":        {"0s shop, 1s blog, 1m blog, 59m blog shop", "shop (shop) blog blog"},
+		"no right for the interim":       {"0s shop, 1s ops:same, 1s web:same, 1s web shop, 1s ops shop", "shop ops web shop!web shop"},
+		"a reinstallation after a move":  {"0s web, 1s shop:same, 1s ops, 1m ops, 1m ops shop", "web shop (shop) ops shop!ops"},
+		"a TXT record is left":           {"0s shop, 1s shop:beside web:similar, 1s shop:beside web, 1s shop web", "shop web web shop!web"},
+		"a TXT record keeps the host":    {"0s shop, 1s shop:beside blog, 1h shop:beside blog", "shop shop shop"},
+		"a TXT record is copied":         {"0s shop, 1s shop:beside, 9s shop:beside web:copy, 21s shop:beside web:copy", "shop shop shop web"},
+		"a TXT record goes last":         {"0s shop, 1s shop:beside web, 30s web", "shop shop web"},
+		"a move beside an internal path": {"0s shop, 1s ops web:views, 30s ops web:views", "shop (shop) web"},
+		"a move beside the same answer":  {"0s shop, 1s ops:same web:same web:same:beside", "shop web"},
+		"a carrier yields to its route":  {"0s network:carrier, 1s blog network:carrier shop, 1s blog network:carrier shop", "network shop shop"},
+		"a carrier yields to no other":   {"0s network, 1s blog network", "network network"},
+		"a carrier has a second object":  {"0s network, 1s network network:carrier shop", "network network"},
+		"a carrier does not return":      {"0s network, 1s shop:same, 1s network:carrier shop", "network shop shop"},
+		"a wildcard came first":          {"0s web, 1s shop:guard web", "web web"},
 	} {
 		if got := play(t, c.history, false); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
@@ -111,7 +117,7 @@ func TestEquallyOldNamespacesAreTied(t *testing.T) {
 
 func drawClaimants(t *rapid.T) []tenancy.Claimant {
 	word := rapid.Custom(func(t *rapid.T) string {
-		traits := rapid.SliceOfN(rapid.SampledFrom(strings.Fields("same similar leaving implied beside pending guard")), 0, 2)
+		traits := rapid.SliceOfN(rapid.SampledFrom(strings.Fields("same similar views copy leaving implied beside pending guard")), 0, 2)
 		namespace := rapid.SampledFrom([]string{"blog", "network:carrier", "ops", "shop"}).Draw(t, "namespace")
 		return strings.Join(append([]string{namespace}, traits.Draw(t, "traits")...), ":")
 	})

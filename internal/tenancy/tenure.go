@@ -52,10 +52,10 @@ func (t Tenure) Size() int {
 
 // Following returns the tenure of a title that has no owner of its own, and so follows that of its guardian.
 func (t Tenure) Following(guardian Tenure) Tenure {
-	t.Owner, t.Left, t.Former = guardian.Owner, guardian.Left, slices.Clip(t.Former)
+	t.Owner, t.Left = guardian.Owner, guardian.Left
 	for _, d := range guardian.Former {
-		if t.rank(d.Namespace) == len(t.Former) {
-			t.Former = append(t.Former, d)
+		if d.Namespace != guardian.Owner {
+			t = t.withFormer(d)
 		}
 	}
 	return t
@@ -78,10 +78,11 @@ func (t Tenure) rank(namespace string) int {
 	return len(t.Former)
 }
 
-// without returns the tenure after its owner has left.
-func (t Tenure) without(d Departure) Tenure {
-	t.Owner, t.Left = "", time.Time{}
-	t.Former = append(slices.Clip(t.Former[:min(len(t.Former), maxFormer-1)]), d)
+// withFormer returns the tenure with a further former owner, unless it has that one already.
+func (t Tenure) withFormer(d Departure) Tenure {
+	if t.rank(d.Namespace) == len(t.Former) {
+		t.Former = append(slices.Clip(t.Former[:min(len(t.Former), maxFormer-1)]), d)
+	}
 	return t
 }
 

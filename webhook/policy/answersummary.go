@@ -64,10 +64,10 @@ func (a *answerSummary) addAddresses(values []string, setID string, properties e
 // match compares a requested answer with the published one.
 func (a *answerSummary) match(published *answerSummary) tenancy.Match {
 	switch {
-	case a.hasAddress != published.hasAddress, !includes(a.addresses, published.addresses):
+	case a.hasAddress != published.hasAddress:
 		return tenancy.Differs
-	case !published.hasAddress && !includes(a.others, published.others):
-		return tenancy.Differs
+	case !includes(a.addresses, published.addresses), !published.hasAddress && !includes(a.others, published.others):
+		return tenancy.SameViews
 	case includes(published.addresses, a.addresses) && includes(published.others, a.others) &&
 		slices.Equal(sortedSet(a.settings), sortedSet(published.settings)):
 		return tenancy.Identical

@@ -145,9 +145,8 @@ func (c *contest) decide() standing {
 	}
 
 	requests, claimants := c.claimants(last)
-	isItsAddress := func(r *retention.Record) bool { return r.Type == addressTypes && r.Object.Namespace == last.Owner }
 	out := tenancy.Contest{
-		Tenure: last, Claimants: claimants, Prevails: c.prevails || c.hasOwnGrant(), HasAddress: slices.ContainsFunc(c.records, isItsAddress),
+		Tenure: last, Claimants: claimants, Prevails: c.prevails || c.hasOwnGrant(), HasAddress: c.hadAddress(last.Owner),
 		Now: facts.Now, Delay: facts.DeleteAfter,
 	}.Decide()
 	isContested := slices.ContainsFunc(claimants, func(x tenancy.Claimant) bool { return x.Namespace != out.Tenure.Owner })
@@ -285,6 +284,7 @@ func (c *contest) claimants(last tenancy.Tenure) (requests []*request, claimants
 		x := claimantOf(req.claim)
 		x.IsLeaving, x.IsImplied, x.IsBeside = req.claim.IsTerminating, req.claim.Implies(h.name), req.claim.OnlyBeside(h.name)
 		x.LacksAnswer, x.Match = h.lacksAnswer(req), c.matchOf(req, last.Owner)
+		x.Repeats = includes(c.otherRecordsOf(x.Namespace), c.otherRecordsOf(last.Owner))
 		for _, other := range c.requests {
 			if other.claim.Namespace != req.claim.Namespace && !other.claim.IsTerminating && h.carries(req, other) {
 				x.Carries = append(x.Carries, tenantOf(other.claim))
@@ -306,6 +306,26 @@ func (c *contest) claimants(last tenancy.Tenure) (requests []*request, claimants
 	return requests, claimants
 }
 
+// otherRecordsOf returns the records besides addresses that a namespace requests.
+func (c *contest) otherRecordsOf(namespace string) (records []string) {
+	for _, req := range c.requests {
+		if tenantOf(req.claim) == namespace {
+			records = append(records, req.claim.Others[c.host.name]...)
+		}
+	}
+	return records
+}
+
+// hadAddress reports whether a namespace has published addresses of the title, or requested some in the last synchronization.
+func (c *contest) hadAddress(namespace string) bool {
+	isItsRecord := func(r *retention.Record) bool { return r.Type == addressTypes && r.Object.Namespace == namespace }
+	wasItsRequest := func(object *claim.Claim) bool {
+		return object.Namespace == namespace && object.Names(c.host.name) && !object.OnlyBeside(c.host.name) && c.mayOwn(object)
+	}
+	earlier := c.host.run.facts.Owners.Objects
+	return slices.ContainsFunc(c.records, isItsRecord) || earlier != nil && slices.ContainsFunc(earlier.ByHost(c.host.name), wasItsRequest)
+}
+
 // matchOf returns how the answer of a request's namespace compares with the published one.
 func (c *contest) matchOf(req *request, owner string) tenancy.Match {
 	namespace := tenantOf(req.claim)
@@ -315,7 +335,11 @@ func (c *contest) matchOf(req *request, owner string) tenancy.Match {
 	case owner != "" && !c.host.competesWith(req, owner): // a grant has let it change the answer all along
 		return tenancy.Identical
 	}
-	return c.host.match(c.title, slices.DeleteFunc(c.requestsOf(namespace), func(r *request) bool { return r.claim.IsTerminating }))
+	match := c.host.match(c.title, slices.DeleteFunc(c.requestsOf(namespace), func(r *request) bool { return r.claim.IsTerminating }))
+	if owner == "" && match == tenancy.SameViews { // records without an owner may be anybody's, so only their values count
+		return tenancy.Differs
+	}
+	return match
 }
 
 // isUndecidable reports whether the owner may have objects that the webhook does not know. It then marks the requests that depend on it.

@@ -87,7 +87,7 @@ func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 			{[]object{rival}, "a.example.net"},
 		} {
 			dns.setObjects(step.objects)
-			dns.settle(t)
+			dns.synchronizeFor(t, time.Minute, 10*time.Second) // a name changes hands after deleteAfter
 			dns.wantRecord(t, "the object that has the name", shop, "CNAME", step.want)
 		}
 	})
