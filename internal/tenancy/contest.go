@@ -33,7 +33,7 @@ type Match int8
 const (
 	Differs   Match = iota
 	SameViews       // it requests other addresses, in the views that have some
-	Includes        // it requests all published addresses, with other settings or further records
+	Includes        // it requests all published addresses, with other settings or records
 	Identical       // it requests the same answer in all views, with the same provider settings
 )
 
@@ -76,9 +76,7 @@ func (c Contest) Decide() Outcome {
 // decide is Decide before the owner yields to those whose traffic it carries.
 func (c Contest) decide(t Tenure) Outcome {
 	hasReturned := func(x Claimant) bool {
-		rank := t.rank(x.Namespace)
-		isComplete := rank < len(t.Former) && (!x.IsBeside || !t.Former[rank].IsPartial)
-		return isComplete && c.isEligible(x) && !x.LacksAnswer && x.Carries == nil
+		return t.rankOf(x) < len(t.Former) && c.isEligible(x) && !x.LacksAnswer && x.Carries == nil
 	}
 	if returned := c.first(t, hasReturned); returned >= 0 {
 		return c.passed(t, returned)
@@ -106,7 +104,7 @@ func requestsAddress(x Claimant) bool { return !x.IsBeside && !x.IsLeaving }
 // moving. So the title passes to a namespace that has served these addresses, too, or has a copy of the remaining records.
 func (c Contest) withoutAddress(t Tenure, holder int) Outcome {
 	if c.HasAddress {
-		t = t.withFormer(Departure{Namespace: t.Owner, At: c.Now, IsPartial: true})
+		t = t.withFormer(Departure{Namespace: t.Owner, At: c.Now, HadAddress: true})
 	}
 	t.Left = time.Time{}
 	continuesIt := func(x Claimant) bool { return x.Match >= Includes || x.Repeats && !x.LacksAnswer }
@@ -114,7 +112,7 @@ func (c Contest) withoutAddress(t Tenure, holder int) Outcome {
 	if next < 0 || rank == len(t.Former) {
 		return Outcome{Tenure: t, Holder: holder}
 	}
-	if t.Left = t.Former[rank].At; c.Claimants[next].Match < Includes && c.Now.Before(t.Due(c.Delay)) {
+	if t.Left = t.Former[rank].At; c.Claimants[next].Match != Identical && c.Now.Before(t.Due(c.Delay)) {
 		return Outcome{Tenure: t, Holder: holder}
 	}
 	t.Owner = ""
@@ -125,6 +123,9 @@ func (c Contest) withoutAddress(t Tenure, holder int) Outcome {
 func (c Contest) afterDeletion(t Tenure, leaving int) Outcome {
 	isSuccessor := func(x Claimant) bool { return c.isEligible(x) && (leaving < 0 || !x.LacksAnswer && x.Guards == 0) }
 	next := c.first(t, isSuccessor)
+	if best := c.first(t, c.isEligible); next >= 0 && c.compareRights(t, c.Claimants[best], c.Claimants[next]) < 0 {
+		next = -1 // the name works for now, so it can wait until the better successor has its address
+	}
 	if next < 0 && leaving >= 0 {
 		t.Left = time.Time{}
 		return Outcome{Tenure: t, Holder: leaving}
@@ -132,14 +133,14 @@ func (c Contest) afterDeletion(t Tenure, leaving int) Outcome {
 	if t.Left.IsZero() {
 		t.Left = c.Now
 	}
-	if rank := t.rank(t.Owner); rank < len(t.Former) && t.Former[rank].IsPartial { // its addresses have gone first
+	if rank := t.rank(t.Owner); rank < len(t.Former) { // its addresses have gone first
 		t.Left = t.Former[rank].At
 	}
 	changesNothing := next >= 0 && c.Claimants[next].Match == Identical
 	if c.Now.Before(t.Due(c.Delay)) && !changesNothing {
 		return Outcome{Tenure: t, Holder: leaving}
 	}
-	t = t.withFormer(Departure{Namespace: t.Owner, At: t.Left}).at(c.Now)
+	t = t.withFormer(Departure{Namespace: t.Owner, At: t.Left, HadAddress: c.HasAddress}).at(c.Now)
 	t.Owner, t.Left = "", time.Time{}
 	return c.choose(t, isSuccessor, func(Claimant) bool { return true })
 }
@@ -226,7 +227,7 @@ func (c Contest) compareRights(t Tenure, a, b Claimant) int {
 		return x.Match > Differs && slices.ContainsFunc(c.Claimants, func(y Claimant) bool { return y.Namespace == x.Namespace && y.IsBeside })
 	}
 	return cmp.Or(
-		falseFirst(a.IsLeaving, b.IsLeaving), t.rank(a.Namespace)-t.rank(b.Namespace), byGuard,
+		falseFirst(a.IsLeaving, b.IsLeaving), t.rankOf(a)-t.rankOf(b), byGuard,
 		cmp.Compare(min(b.Match, Includes), min(a.Match, Includes)), falseFirst(hasFurtherRecords(b), hasFurtherRecords(a)),
 		cmp.Compare(b.Match, a.Match), falseFirst(a.IsImplied, b.IsImplied),
 	)

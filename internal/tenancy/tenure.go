@@ -21,12 +21,11 @@ type Tenure struct {
 	Evicted string `json:"evicted,omitempty"`
 }
 
-// Departure is the end of a namespace's requests for a title.
+// Departure is the end of a namespace's requests for a title, or for its addresses.
 type Departure struct {
-	Namespace string    `json:"namespace"`
-	At        time.Time `json:"at"`
-	// IsPartial means that it has only given up the addresses, so that its other records are no return.
-	IsPartial bool `json:"partial,omitempty"`
+	Namespace  string    `json:"namespace"`
+	At         time.Time `json:"at"`
+	HadAddress bool      `json:"hadAddress,omitempty"`
 }
 
 // HasHistory reports whether the tenure knows more than the present owner.
@@ -74,6 +73,14 @@ func (t Tenure) at(now time.Time) Tenure {
 func (t Tenure) rank(namespace string) int {
 	if i := slices.IndexFunc(t.Former, func(d Departure) bool { return d.Namespace == namespace }); i >= 0 {
 		return i
+	}
+	return len(t.Former)
+}
+
+// rankOf is rank for an object. Records such as TXT are no return of an owner that has had addresses.
+func (t Tenure) rankOf(x Claimant) int {
+	if rank := t.rank(x.Namespace); rank < len(t.Former) && (!x.IsBeside || !t.Former[rank].HadAddress) {
+		return rank
 	}
 	return len(t.Former)
 }

@@ -73,6 +73,11 @@ type Guard struct {
 func (t Title) Guard(isApex IsApex) Guard {
 	name := t.Name()
 	host, part := HostAbove(name), string(t[len(name):])
+	for inner := name; host != "" && inner != host; _, inner, _ = strings.Cut(inner, ".") {
+		if isApex(inner) { // a zone such as _domainkey.example.org belongs to no host above it
+			host = ""
+		}
+	}
 	above, isWildcard := strings.CutPrefix(name, "*.")
 	switch {
 	case part == text:

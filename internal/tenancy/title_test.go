@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/internal/tenancy"
 )
 
-func isApex(name string) bool { return name == "org" }
+func isApex(name string) bool { return name == "org" || name == "_keys.org" }
 
 func TestWhatBelongsTogether(t *testing.T) {
 	for record, want := range map[string]string{
@@ -27,6 +27,7 @@ func TestWhatBelongsTogether(t *testing.T) {
 		"k._domainkey.org CNAME":      `["k._domainkey.org"], guarded by ["org mail"] false, of org`,
 		"_acme-challenge.org TXT":     `["_acme-challenge.org"], guarded by ["org" "*.org"] true, of org`,
 		"_3f9a.org CNAME":             `["_3f9a.org"], guarded by ["org" "*.org"] true, of org`,
+		"a._keys.org TXT":             `["a._keys.org"], guarded by [] false, of a._keys.org`,
 		"*.org AAAA":                  `["*.org"], guarded by [] false, of *.org`,
 		"*.org CNAME":                 `["*.org" "*.org challenge"], guarded by ["org"] false, of org`,
 		"*.org TXT":                   `["*.org" "*.org challenge"], guarded by ["org"] false, of org`,

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"slices"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -68,9 +67,10 @@ func (a *answerSummary) match(published *answerSummary) tenancy.Match {
 		return tenancy.Differs
 	case !includes(a.addresses, published.addresses), !published.hasAddress && !includes(a.others, published.others):
 		return tenancy.SameViews
-	case includes(published.addresses, a.addresses) && includes(published.others, a.others) &&
-		slices.Equal(sortedSet(a.settings), sortedSet(published.settings)):
+	case isSameSet(a.addresses, published.addresses) && isSameSet(a.others, published.others) && isSameSet(a.settings, published.settings):
 		return tenancy.Identical
 	}
 	return tenancy.Includes
 }
+
+func isSameSet(a, b []string) bool { return includes(a, b) && includes(b, a) }

@@ -279,12 +279,13 @@ func (c *contest) claimants(last tenancy.Tenure) (requests []*request, claimants
 			requests = append(requests, route)
 		}
 	}
+	remaining := c.otherRecordsOf(last.Owner)
 	hasOwnGrant, hasGuardian := c.hasOwnGrant(), slices.ContainsFunc(c.guardians, func(g standing) bool { return g.holder != nil })
 	for _, req := range requests {
 		x := claimantOf(req.claim)
 		x.IsLeaving, x.IsImplied, x.IsBeside = req.claim.IsTerminating, req.claim.Implies(h.name), req.claim.OnlyBeside(h.name)
 		x.LacksAnswer, x.Match = h.lacksAnswer(req), c.matchOf(req, last.Owner)
-		x.Repeats = includes(c.otherRecordsOf(x.Namespace), c.otherRecordsOf(last.Owner))
+		x.Repeats = remaining != nil && includes(c.otherRecordsOf(x.Namespace), remaining)
 		for _, other := range c.requests {
 			if other.claim.Namespace != req.claim.Namespace && !other.claim.IsTerminating && h.carries(req, other) {
 				x.Carries = append(x.Carries, tenantOf(other.claim))
@@ -455,7 +456,7 @@ func (c *contest) enforce(s *standing, claimants []tenancy.Claimant) {
 	for i, req := range c.requests {
 		switch {
 		case owner == "" || !c.rivalsOf(owner)(req):
-		case s.holder == nil:
+		case s.holder == nil, !s.tenure.Left.IsZero() && !s.holder.claim.IsTerminating:
 			s.isAwaited = true
 			req.whyUncertain = cmp.Or(req.whyUncertain, "namespace "+owner+" has just given up the name, which stays as it is until "+
 				s.tenure.Due(h.run.facts.DeleteAfter).UTC().Format(time.RFC3339))
