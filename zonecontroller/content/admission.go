@@ -151,6 +151,9 @@ func (a *admission) checkHolder(e *entry) *Fault {
 	if e.contested == nil {
 		return cmp.Or(a.holders.check(e), a.holders.checkGlue(e, a.delegated))
 	}
+	if a.holders.isEvicted(e) {
+		return e.contested
+	}
 	for _, typ := range competingTypes(e.key.Type) {
 		if set := a.sets[backend.Key{Name: e.key.Name, Type: typ}]; set != nil && set.objects[0].Namespace != e.id.Namespace {
 			return e.contested
@@ -303,6 +306,9 @@ func (a *admission) wanted() Wanted {
 		if a.isDelegated(key) {
 			w.Delegated[key] = true
 		}
+	}
+	if a.holders != nil {
+		w.Tenures = a.holders.tenures
 	}
 	slices.SortFunc(w.Sets, func(a, b backend.RRset) int { return CompareKeys(a.Key, b.Key) })
 	return w

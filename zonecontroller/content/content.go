@@ -1,8 +1,8 @@
 // Package content determines which RRsets a DNSZone and its DNSRecords specify, which objects are invalid, and which changes
 // a server needs. It is pure.
 //
-// An object never replaces records that another one has published. Among new records, those of the older object are used. A name belongs
-// to the namespace that has had it first. An invalid object does not affect others.
+// An object never replaces records that another one has published. Among new records, those of the older object are used. Package tenancy
+// decides which namespace has a host. An invalid object does not affect others.
 package content
 
 import (

@@ -52,7 +52,7 @@ func namespaceIn(set *backend.RRset) string {
 func foreignHolders(z *v1alpha1.DNSZone, sets []Foreign) []holder {
 	var known, unknown []holder
 	for _, set := range sets {
-		host := hostOf(set.Key, z.Spec.ZoneName)
+		host := hostIn(z.Spec.ZoneName, set.Key)
 		if set.Name != host && set.Name != "*."+host {
 			continue // a team may get its certificate before it publishes the host
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -13,8 +14,11 @@ import (
 
 // History is what is known about the DNSRecords of a zone besides their current versions.
 type History struct {
-	// Published contains the last published version of each DNSRecord, as in Wanted.Parts. The caller removes deleted objects.
+	// Published contains the last published version of each DNSRecord, as in Wanted.Parts.
 	Published map[types.NamespacedName]backend.RRset
+	// Deleted contains the last published version of each DNSRecord that has left the zone, which may also be in Published. Such a version
+	// only stays while its host changes hands.
+	Deleted map[types.NamespacedName]backend.RRset
 	// Refused contains the DNSRecords whose current version is in conflict with the content of a server.
 	Refused map[types.NamespacedName]Fault
 	// Held contains the DNSRecords whose published version is kept even if the zone does not allow their namespace.
@@ -26,6 +30,9 @@ type History struct {
 	Foreign []Foreign
 	// Children contains the child zones, whose names belong to their namespaces.
 	Children Below
+	// Tenures are those of the last result, and Now is the time that they are compared with.
+	Tenures Tenures
+	Now     time.Time
 }
 
 // precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins. The values start at -2, so that
@@ -51,7 +58,11 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 	entries = h.appendPublished(z, entries)
 	// Repeat after an object falls back to its published version, because that can conflict with entries that are already accepted.
 	for {
-		accepted, conflicts := h.admitAll(own, entries, h.newHolders(z, own, entries, recs))
+		holders := h.newHolders(z, own, entries, recs)
+		accepted, conflicts := h.admitAll(own, entries, holders)
+		if holders.dismissUnfit(accepted.parts) {
+			continue
+		}
 		reverted := h.revertToPublished(z, entries, conflicts)
 		if len(reverted) == 0 {
 			maps.Copy(conflicts, faults) // if both versions of an object are rejected, report the fault of the current one
@@ -68,6 +79,9 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 func (h History) admitAll(
 	own []backend.RRset, entries []*entry, holders *holders,
 ) (accepted *admission, conflicts map[types.NamespacedName]Fault) {
+	if holders != nil {
+		entries = slices.Concat(entries, holders.kept)
+	}
 	for _, e := range entries {
 		if e.precedence == published {
 			e.contested = holders.check(e)
@@ -169,7 +183,7 @@ func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry
 		replaces := func(e *entry) bool {
 			return Displaces(e.key.Type, set.Type) && (e.id.Namespace == id.Namespace || h.isLeftover(z, id))
 		}
-		if hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newEntries[set.Name], replaces)) {
+		if _, isDeleted := h.Deleted[id]; isDeleted || hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newEntries[set.Name], replaces)) {
 			continue
 		}
 		if last := h.publishedEntry(z, id); last != nil {
@@ -191,8 +205,15 @@ func (h History) isLeftover(z *v1alpha1.DNSZone, id types.NamespacedName) bool {
 // publishedEntry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
 func (h History) publishedEntry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	last, known := h.Published[id]
-	isKept := h.Held[id] || h.Absent[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
-	if !known || !isKept {
+	if !known {
+		return nil
+	}
+	return h.entryOf(z, id, last)
+}
+
+// entryOf returns the entry for a published version, or nil if the zone does not allow the namespace.
+func (h History) entryOf(z *v1alpha1.DNSZone, id types.NamespacedName, last backend.RRset) *entry {
+	if isKept := h.Held[id] || h.Absent[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace); !isKept {
 		return nil
 	}
 	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, targets: targetsOf(last.Type, last.Values), precedence: published}

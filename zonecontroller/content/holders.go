@@ -1,25 +1,25 @@
 package content
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// holder is the namespace that a host belongs to, see hostOf.
+// holder is the namespace that a host belongs to, see hostIn.
 type holder struct {
 	host, namespace string
 	origin          origin
 	object          types.NamespacedName // the DNSRecord or DNSZone
 	foreign         backend.Key          // for byProgram
+	isAway          bool                 // the DNSRecord is deleted, and its answer stays for HandoverDelay
 }
 
 // origin is what gives a host to a namespace.
@@ -37,33 +37,43 @@ type holders struct {
 	zone   *v1alpha1.DNSZone
 	byHost map[string]*holder
 	below  map[string][]*holder // for each name, one holder of each namespace and origin that has a host below it
+
+	tenures  Tenures
+	kept     []*entry   // the versions of deleted DNSRecords that stay
+	unproven [][]*entry // the entries of each holder that has published none of them
 }
 
 // newHolders returns the hosts that are taken before any new record is admitted. own are the RRsets of the DNSZone itself. It returns nil
-// if all entries are from the zone's namespace.
+// if the zone is only for its own namespace.
 func (h History) newHolders(z *v1alpha1.DNSZone, own []backend.RRset, entries []*entry, recs []v1alpha1.DNSRecord) *holders {
-	if !slices.ContainsFunc(entries, func(e *entry) bool { return e.id.Namespace != z.Namespace }) {
+	if len(z.Spec.RecordNamespaces) == 0 && !slices.ContainsFunc(entries, func(e *entry) bool { return e.id.Namespace != z.Namespace }) {
 		return nil
 	}
-	all := &holders{zone: z, byHost: make(map[string]*holder, len(entries)), below: map[string][]*holder{}}
+	all := &holders{zone: z, byHost: make(map[string]*holder, len(entries)), below: map[string][]*holder{}, tenures: Tenures{}}
 	for _, name := range ownNames(z, own) {
 		all.take(holder{host: all.hostOf(backend.Key{Name: name}), namespace: z.Namespace, origin: byZone, object: idOf(z)})
 	}
 
-	// A grant must not turn a guest into the holder, so guests come after all others that are in DNS.
-	incumbents, guests := incumbentsAmong(all, entries, recs)
-	all.claim(incumbents...)
+	// Child zones and other programs only yield to records that are already in DNS.
+	contests := h.contests(all, entries, recs)
+	var fixed []holder
 	for _, name := range slices.Sorted(maps.Keys(h.Children)) {
-		child := h.Children[name]
-		all.take(holder{host: name, namespace: child.Namespace, origin: byChild, object: idOf(child)})
+		fixed = append(fixed, holder{host: name, namespace: h.Children[name].Namespace, origin: byChild, object: idOf(h.Children[name])})
 	}
-	for _, foreign := range foreignHolders(z, h.Foreign) {
-		all.take(foreign)
+	for _, other := range append(fixed, foreignHolders(z, h.Foreign)...) {
+		if c := contests[other.host]; c != nil && c.incumbent() != nil {
+			all.claim(c.incumbent())
+		}
+		all.take(other)
 	}
-	all.claim(guests...)
+	for _, host := range slices.Sorted(maps.Keys(contests)) {
+		if all.byHost[host] == nil {
+			all.settle(contests[host], contests[host].decide(h.Tenures[tenancy.Title(host)], h.Now))
+		}
+	}
 
-	// An entry that has repeated the holder's values has no published version. It succeeds that holder, so that the answer stays.
-	answered := slices.DeleteFunc(slices.Clone(entries), func(e *entry) bool { return !e.answered })
+	// After the loss of a checkpoint, only the statuses show which entries are in DNS.
+	answered := slices.DeleteFunc(slices.Clone(entries), func(e *entry) bool { return !e.answered || e.isUnfit })
 	slices.SortFunc(answered, compareEntries)
 	all.claim(answered...)
 	return all
@@ -75,36 +85,91 @@ func ownNames(z *v1alpha1.DNSZone, own []backend.RRset) []string {
 	return append(slices.DeleteFunc(servers, func(name string) bool { return !isBelow(name, z.Spec.ZoneName) }), z.Spec.ZoneName)
 }
 
-// incumbentsAmong returns the entries that stay at the host of their published version. guests are those that have a grant for it.
-// Several incumbents of one host are only from different namespaces after a grant was removed. Then the oldest gets the host.
-func incumbentsAmong(all *holders, entries []*entry, recs []v1alpha1.DNSRecord) (incumbents, guests []*entry) {
+// contests returns the hosts that have a published version or a tenure.
+func (h History) contests(all *holders, entries []*entry, recs []v1alpha1.DNSRecord) map[string]*contest {
+	contests := make(map[string]*contest, len(h.Published))
+	at := func(host string) *contest {
+		if contests[host] == nil {
+			contests[host] = &contest{zone: all.zone, host: host}
+		}
+		return contests[host]
+	}
+	for title := range h.Tenures {
+		at(title.Name())
+	}
+	requested := make(map[types.NamespacedName]string, len(entries))
+	for _, e := range entries {
+		requested[e.id] = all.hostOf(e.key)
+	}
 	created := make(map[types.NamespacedName]time.Time, len(recs)) // the entry of a published version has no age
 	for i := range recs {
 		created[idOf(&recs[i])] = recs[i].CreationTimestamp.Time
 	}
-	for _, e := range entries {
-		switch {
-		case e.lastKey.Name == "" || all.hostOf(e.lastKey) != all.hostOf(e.key):
-		case isShared(all.zone, e.id.Namespace, e.lastKey):
-			guests = append(guests, e)
-		default:
-			incumbents = append(incumbents, e)
+	add := func(id types.NamespacedName, set backend.RRset, isDeleted bool) {
+		if e := h.entryOf(all.zone, id, set); e != nil && all.concerns(e) {
+			e.created = created[id]
+			c := at(all.hostOf(set.Key))
+			v := version{entry: e, isGuest: isShared(all.zone, id.Namespace, set.Key), hasLeft: requested[id] != c.host, isDeleted: isDeleted}
+			c.versions = append(c.versions, v)
 		}
 	}
-	isAtHost := func(e *entry) bool { return e.lastKey.Name == all.hostOf(e.lastKey) }
-	firstHolder := func(a, b *entry) int {
-		return cmp.Or(
-			trueFirst(isAtHost(a), isAtHost(b)), created[a.id].Compare(created[b.id]),
-			trueFirst(a.id.Namespace == all.zone.Namespace, b.id.Namespace == all.zone.Namespace),
-			strings.Compare(a.id.Namespace, b.id.Namespace), strings.Compare(a.id.Name, b.id.Name),
-		)
+	for id, set := range h.Deleted {
+		add(id, set, true)
 	}
-	slices.SortFunc(incumbents, firstHolder)
-	slices.SortFunc(guests, firstHolder)
-	return incumbents, guests
+	for id, set := range h.Published {
+		if _, isDeleted := h.Deleted[id]; !isDeleted {
+			add(id, set, false)
+		}
+	}
+	for _, e := range entries {
+		if c := contests[requested[e.id]]; c != nil && all.concerns(e) && !e.isUnfit {
+			c.requests = append(c.requests, e)
+		}
+	}
+	for _, c := range contests {
+		slices.SortFunc(c.versions, c.compareVersions)
+	}
+	return contests
 }
 
-func (all *holders) hostOf(key backend.Key) string { return hostOf(key, all.zone.Spec.ZoneName) }
+// settle applies the verdict about a host.
+func (all *holders) settle(c *contest, v verdict) {
+	if c.mustRemember(v.Tenure) {
+		all.tenures[tenancy.Title(c.host)] = v.Tenure
+	}
+	if v.Owner == "" {
+		return
+	}
+	all.take(holder{host: c.host, namespace: v.Owner, object: v.object, isAway: !v.Left.IsZero()})
+	all.kept = append(all.kept, v.kept...)
+	requests := slices.DeleteFunc(slices.Clone(c.requests), func(e *entry) bool { return e.id.Namespace != v.Owner })
+	if len(requests) > 0 && !slices.ContainsFunc(requests, func(e *entry) bool { return e.precedence != fresh }) {
+		all.unproven = append(all.unproven, requests)
+	}
+}
+
+// dismissUnfit marks the entries of the holders that could publish none of them, and reports whether there are any.
+func (all *holders) dismissUnfit(accepted map[types.NamespacedName]backend.RRset) (found bool) {
+	if all == nil {
+		return false
+	}
+	for _, requests := range all.unproven {
+		if slices.ContainsFunc(requests, func(e *entry) bool { return accepted[e.id].Key == e.key }) {
+			continue
+		}
+		for _, e := range requests {
+			e.isUnfit, found = true, true
+		}
+	}
+	return found
+}
+
+// isEvicted reports whether the namespace of an entry has had its host until the owner returned.
+func (all *holders) isEvicted(e *entry) bool {
+	return all.tenures[tenancy.Title(all.hostOf(e.key))].Evicted == e.id.Namespace
+}
+
+func (all *holders) hostOf(key backend.Key) string { return hostIn(all.zone.Spec.ZoneName, key) }
 
 // claim gives the hosts of entries to their namespaces, if they are free.
 func (all *holders) claim(entries ...*entry) {
@@ -193,6 +258,9 @@ func (h *holder) evidence() string {
 		return "DNSZone " + h.object.String()
 	case byProgram:
 		return fmt.Sprintf("%s, which another program has created", h.foreign)
+	}
+	if h.isAway {
+		return fmt.Sprintf("DNSRecord %s, whose answer stays for %s after its deletion", h.object, HandoverDelay)
 	}
 	return "DNSRecord " + h.object.String()
 }

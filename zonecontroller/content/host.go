@@ -3,33 +3,33 @@ package content
 import (
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// hostOf returns the name that an RRset belongs to. A host comprises all types at its name, the names with an underscore label below it,
-// and the wildcard directly below it, which answers for these names. For example, _acme-challenge.www and *.www belong to www.
-//
-// The addresses of the zone's own wildcard are a host of their own, because they say nothing about the apex.
-func hostOf(key backend.Key, zone string) string {
-	host := key.Name
-	for name := range nameAndParents(key.Name, zone) {
-		if name[0] == '_' || name[0] == '*' {
-			_, host, _ = strings.Cut(name, ".")
-		}
-	}
-	if host == zone && key.Name == "*."+zone && directsClients(key.Type) {
-		return key.Name
-	}
-	return host
+// hostIn returns the host of an RRset in a zone, see tenancy.HostOf. The zone's own labels are left out, so that a zone such as
+// _domainkey.example.org does not count as one host.
+func hostIn(zone string, key backend.Key) string {
+	const apex = "@"
+	host := tenancy.HostOf(strings.TrimSuffix(key.Name, zone)+apex, key.Type, func(name string) bool { return name == apex })
+	return strings.TrimSuffix(host, apex) + zone
 }
-
-// directsClients reports whether clients connect to the values of a type when they open its name.
-func directsClients(typ string) bool { return isAddressType(typ) || typ == "HTTPS" }
 
 // competingTypes returns the types at one name whose answers a type changes, including itself.
 func competingTypes(typ string) []string {
-	if directsClients(typ) {
+	if tenancy.DirectsClients(typ) {
 		return []string{"A", "AAAA", "HTTPS"}
 	}
 	return []string{typ}
+}
+
+// leadsToHost reports whether clients reach a host or its wildcard by an RRset.
+func leadsToHost(host string, key backend.Key) bool {
+	isAtHost := key.Name == host || key.Name == "*."+host
+	return isAtHost && (tenancy.DirectsClients(key.Type) || key.Type == "CNAME" || key.Type == "NS")
+}
+
+// isChallenge reports whether an RRset is an ACME challenge, which only exists while a certificate is issued.
+func isChallenge(key backend.Key) bool {
+	return key.Type == "TXT" && strings.HasPrefix(key.Name, "_acme-challenge.")
 }

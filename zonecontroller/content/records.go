@@ -29,6 +29,8 @@ type Wanted struct {
 	// Repeats contains the DNSRecords that only request what the holder of their name publishes. They have no part, so that they never
 	// count as published, and cannot keep the holder from changing its values.
 	Repeats map[types.NamespacedName]backend.Key
+	// Tenures are those for the next History.
+	Tenures Tenures
 }
 
 // Records returns the RRsets of a zone's valid DNSRecords, and the errors of the invalid DNSRecords. It assumes that nothing is published
@@ -114,6 +116,8 @@ type entry struct {
 	lastKey    backend.Key // of the object's published version; zero if it has none
 	// isLeftover is true for the published version of an absent object whose namespace the zone does not allow.
 	isLeftover bool
+	// isUnfit is true if the entry would be rejected even with its host, so that it must not take the host from another namespace.
+	isUnfit bool
 	// contested says why a published entry may no longer use its host. It stays unless it changes an answer of another namespace.
 	contested *Fault
 }

@@ -25,19 +25,29 @@ import (
 // confirmDeletion is the annotation of a DNSZone with which a user gives up the blocked records.
 const confirmDeletion = v1alpha1.Group + "/confirm-deletion"
 
-// limitDeletions forgets the published versions of the DNSRecords that have left the zone, unless the limit blocks that. It returns the
-// problem for the zone's status.
+// limitDeletions forgets the published versions of the DNSRecords that have left the zone, unless the limit blocks that, or their
+// host is changing hands. It returns the problem for the zone's status.
 func (r *reconciliation) limitDeletions(left checkpoint.Records, children content.Below) []readiness {
 	owners := r.state.owners
 	in := limit.Input{Confirmed: r.zone.Annotations[confirmDeletion], Now: r.now}
-	if len(left) > 0 {
-		in.Requested, in.Unrequested = r.splitByRequest(left, children)
+	awaited, lost := r.awaitedAmong(left, children), maps.Clone(left)
+	if owners.limit.ID == "" { // a wait must not end a block
+		for id := range awaited {
+			delete(lost, id)
+		}
+	}
+	if len(lost) > 0 {
+		in.Requested, in.Unrequested = r.splitByRequest(lost, children)
 	}
 	owners.limit = owners.limit.Next(in)
+	r.kept.deleted = checkpoint.Records{}
 	for id, set := range left {
 		if owners.limit.Held[set.Key] {
 			r.kept.absent[id] = true
-		} else {
+			continue
+		}
+		r.kept.deleted[id] = set
+		if _, stays := awaited[id]; !stays {
 			delete(owners.versions, id)
 		}
 	}

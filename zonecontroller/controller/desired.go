@@ -27,6 +27,7 @@ type desired struct {
 	faults     map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
 	children   content.Below                          // child zones that share a server with this zone
 	hidden     map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
+	tenures    content.Tenures
 
 	unspecified []backend.RRset // the address of the name server, if no object specifies it
 }
@@ -39,6 +40,7 @@ func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history conte
 		zone:  keyOf(z),
 		index: make(map[backend.Key]int, len(own)+len(wanted.Sets)), sets: make([]backend.RRset, 0, len(own)+len(wanted.Sets)),
 		records: wanted.Of, parts: wanted.Parts, repeats: wanted.Repeats, referrals: wanted.Delegated, faults: faults, children: children,
+		tenures: wanted.Tenures,
 	}
 	for _, set := range own {
 		d.inZoneSpec = append(d.inZoneSpec, set.Key)

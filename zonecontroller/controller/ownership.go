@@ -27,6 +27,7 @@ type ownership struct {
 	ledger     Ledger                 // which RRsets are ours; it is written before they are published
 	checkpoint *checkpoint.Checkpoint // stores the other fields, after the RRsets are published
 	versions   checkpoint.Records     // the last published version of each DNSRecord
+	tenures    content.Tenures        // who has the hosts that have changed hands, and who may return
 
 	missing      map[types.NamespacedName]bool // the DNSRecords of the former DNSZone that have not arrived at this one
 	missingSince time.Time
@@ -43,6 +44,7 @@ func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, recor
 	o := &ownership{
 		ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now,
 		unsavedMarks: map[backend.Key]bool{}, formerVersions: c.Zone().FormerVersions, limit: limit.State{Block: c.Zone().Block},
+		tenures: c.Zone().Tenures,
 	}
 	saved := c.Zone()
 	if saved.UID == zone {
@@ -151,6 +153,7 @@ func (o *ownership) history(kept keptRecords) content.History {
 // save stores the ownership together with the other facts about the zone in next, whose UID is that of the current DNSZone.
 func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
 	next.Ledger, next.FormerVersions, next.Block = o.saved().Ledger, o.formerVersions, o.limit.Block
+	next.Tenures = checkpoint.Fitting(o.tenures)
 	if len(o.missing) > 0 { // the former UID makes the next process wait, too
 		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
 		next.UID, next.RenamedTo = o.saved().UID, o.saved().RenamedTo
@@ -182,7 +185,7 @@ func (o *ownership) merge(
 	next.UID, next.RenamedTo, next.Missing = first.UID, first.RenamedTo, wait
 	if o.isEmpty() {
 		next.Signing, next.ServerReferences, next.RecordReferences = first.Signing, first.ServerReferences, first.RecordReferences
-		next.FormerVersions, next.Block = first.FormerVersions, first.Block
+		next.FormerVersions, next.Block, next.Tenures = first.FormerVersions, first.Block, first.Tenures
 	}
 	// The servers are saved after all versions, because the next process does not repeat the merge once it finds them.
 	if err := o.checkpoint.Save(ctx, next, versions); err != nil {

@@ -61,6 +61,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	}
 	r.noteOwnApexes(readable)
 	p, changes := r.compareUntilStable(childZones(r.below, selected), contents, r.foreignApex(readable, source))
+	r.state.owners.tenures = p.tenures
 
 	renames := p.moves(r.state.owners.versions) // the old and the new RRset of each DNSRecord whose name or type has changed
 	for i, s := range readable {
@@ -83,8 +84,8 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 func (r *reconciliation) compareUntilStable(
 	children content.Below, contents [][]backend.RRset, foreignApex []backend.RRset,
 ) (*plan, [][]backend.Change) {
-	history := r.state.owners.history(r.kept)
-	history.Foreign, history.Children = r.protectedFromTenants(contents), children
+	history := r.historyAtPresent(children)
+	history.Foreign = r.protectedFromTenants(contents)
 	for {
 		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents, foreignApex)
 		if corrected := r.correctHistory(history, p, contents); !corrected {

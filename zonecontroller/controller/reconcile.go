@@ -265,7 +265,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	keepsFormerRecords := r.kept.areElsewhere || len(r.kept.held) > 0
 	return result{
 		again:       restoredLostZone || mustRaiseSerial || hasServerLeft,
-		due:         []time.Time{r.state.owners.deadline(), r.referencesDue},
+		due:         []time.Time{r.state.owners.deadline(), r.state.owners.tenures.Due(), r.referencesDue},
 		incomplete:  keepsFormerRecords || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()

@@ -21,8 +21,9 @@ import (
 
 // keptRecords are the DNSRecords whose published versions are kept although they are not in the zone.
 type keptRecords struct {
-	held   map[types.NamespacedName]bool // they have left it by mistake, see holdRecords
-	absent map[types.NamespacedName]bool // they are missing, their deletion is blocked, or they are still in the parent zone
+	held    map[types.NamespacedName]bool // they have left it by mistake, see holdRecords
+	absent  map[types.NamespacedName]bool // they are missing, their deletion is blocked, or they are still in the parent zone
+	deleted checkpoint.Records            // they have left it, and only stay while their host changes hands
 	// areElsewhere means that some are in another zone, whose events do not cause a reconciliation of this one.
 	areElsewhere bool
 }
@@ -76,6 +77,25 @@ func (r *reconciliation) findDeleted(ctx context.Context) (checkpoint.Records, e
 		}
 	}
 	return left, nil
+}
+
+// awaitedAmong returns those of the versions of deleted DNSRecords that stay for now, because another namespace requests their host.
+func (r *reconciliation) awaitedAmong(left checkpoint.Records, children content.Below) checkpoint.Records {
+	if len(left) == 0 || len(r.zone.Spec.RecordNamespaces) == 0 {
+		return nil
+	}
+	history := r.historyAtPresent(children)
+	history.Deleted = left
+	wanted, _ := history.Records(r.zone, r.records)
+	maps.DeleteFunc(wanted.Parts, func(id types.NamespacedName, _ backend.RRset) bool { return left[id].Name == "" })
+	return wanted.Parts
+}
+
+// historyAtPresent returns the published versions together with what decides who has each host now.
+func (r *reconciliation) historyAtPresent(children content.Below) content.History {
+	history := r.state.owners.history(r.kept)
+	history.Deleted, history.Tenures, history.Now, history.Children = r.kept.deleted, r.state.owners.tenures, r.now.UTC(), children
+	return history
 }
 
 // inherit keeps the records of a parent zone's DNSRecords, which this zone would otherwise hide from its first moment.

@@ -24,6 +24,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/limit"
 	"github.com/spokedns/spokedns/zonecontroller/internal/zonelock"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
@@ -44,6 +45,8 @@ type Zone struct {
 	FormerVersions []string `json:"formerVersions,omitempty"`
 	// Block says that the records without a DNSRecord stay until a confirmation.
 	Block limit.Block `json:"block,omitzero"`
+	// Tenures say who has the hosts that have changed hands, and who may return. They are the result of Fitting.
+	Tenures content.Tenures `json:"tenures,omitempty"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`
