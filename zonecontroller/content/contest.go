@@ -181,6 +181,7 @@ func (c *contest) claimants(requests []*entry, owner string, rivals map[string][
 	for i, e := range requests {
 		all[i] = tenancy.Claimant{
 			Namespace: e.id.Namespace, Name: e.id.Name, Created: e.created, Match: matches[e.id.Namespace], IsBeside: !c.isAddress(e),
+			LacksAnswer: isChallenge(e.key),
 		}
 	}
 	return all

@@ -56,6 +56,9 @@ func TestHostsChangeHands(t *testing.T) {
 		"the zone's namespace returns": {
 			[][]string{{"dns/a www A 192.0.2.1"}, {}, {blogsHost}, {blogsHost, "dns/a www A 192.0.2.1"}}, shopsAnswer,
 		},
+		"a challenge is no return": {
+			[][]string{{shopsHost}, {}, {blogsHost}, {blogsHost, "shop/c _acme-challenge.www TXT x"}}, blogsAnswer,
+		},
 		"an invalid record is no return": {
 			[][]string{{shopsHost, alias}, {alias}, {alias, blogsHost}, {alias, blogsHost, "shop/a www MX 0 mx.example.org"}},
 			"mx CNAME x.example.net; " + blogsAnswer,
