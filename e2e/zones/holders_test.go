@@ -1,10 +1,15 @@
 package zones
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
 // The platform allows all namespaces, and sets no rule for names. Still, no team changes another's answer without a grant.
@@ -54,4 +59,44 @@ func TestNamesBelongToTheirFirstNamespace(t *testing.T) {
 	})
 	s.awaitCondition(token, v1alpha1.Ready, "True Answered")
 	s.awaitAnswer(s.zone, "TXT", []string{`"token"`, `"v=spf1 -all"`}, a)
+}
+
+// A shop is reinstalled while another namespace waits for its name, which has an address all the time.
+func TestOwnerReturns(t *testing.T) {
+	s := newFixture(t)
+	a := s.primary("a")
+	shop, blog := s.tenant("shop"), s.tenant("blog")
+	zone := s.dnszone("zone", s.zone)
+	zone.Spec.RecordNamespaces = []string{"*"}
+	s.create(zone)
+	name, address := "www."+s.zone, []string{"198.51.100.1"}
+	install := func() *v1alpha1.DNSRecord {
+		www := s.dnsrecord("www", "zone", "A", address...)
+		shop.createOwn(www)
+		s.awaitCondition(www, v1alpha1.Ready, "True Answered")
+		return www
+	}
+	www, alias := install(), s.dnsrecord("www", "zone", "CNAME", "blog.example.net")
+	blog.createOwn(alias)
+	s.awaitCondition(alias, v1alpha1.Ready, "False NameTaken")
+
+	t.Log("the deleted address stays, until the alias replaces it")
+	deletedAt := time.Now()
+	s.delete(www)
+	s.must(stack.Eventually(s.ctx, content.HandoverDelay+waitTimeout, func(ctx context.Context) error {
+		got, err := queryAuthoritative(ctx, a.Addr, name, "A")
+		if len(got) > 0 {
+			return fmt.Errorf("the address is still %q", got)
+		}
+		return err
+	}))
+	if got := s.dig(a.Addr, name, "CNAME"); len(got) == 0 || time.Since(deletedAt) < content.HandoverDelay {
+		t.Errorf("the address has gone after %s, and the alias is %q", time.Since(deletedAt), got)
+	}
+	s.awaitCondition(alias, v1alpha1.Ready, "True Answered")
+
+	t.Log("the shop gets its name back")
+	install()
+	s.awaitAnswer(name, "A", address, a)
+	s.awaitCondition(alias, v1alpha1.Ready, "False NameTaken")
 }
