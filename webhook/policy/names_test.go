@@ -180,6 +180,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			message: "not allowed for ingress/team-b/www",
+			owner:   "crd/team-a/txt",
 		},
 		{
 			name:    "a foreign set identifier",

@@ -65,13 +65,14 @@ func (c *cluster) hasLostOrLeaked() bool {
 // startupTime is longer than external-dns needs to start. That time varies, because it polls its informers.
 const startupTime = 5 * time.Second
 
-func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
+// newCluster starts an external-dns with the flags of a history, and further ones.
+func newCluster(ctx context.Context, h *history, log *slog.Logger, flags ...string) *cluster {
 	empty := manifest.None(schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"})
 	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
 	c.client = &protocolClient{}
 	c.registry = ownership.New(h.file(h.Config).ExternalDNS)
 	ready := time.Now().Add(startupTime)
-	c.externalDNS = must(externaldns.New(ctx, h.flags(), "", c.sources.Config(), c.client))
+	c.externalDNS = must(externaldns.New(ctx, append(h.flags(), flags...), "", c.sources.Config(), c.client))
 	time.Sleep(time.Until(ready))
 	return c
 }

@@ -15,11 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
-	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/share"
@@ -95,8 +91,9 @@ func startOrdinary(ctx context.Context, h *ordinaryHistory, log *slog.Logger) *o
 		Sources: []string{"ingress", "service", "gateway-httproute", "crd"}, Owner: "spoke-1", TXTPrefix: "_owner-%{record_type}.",
 		WildcardReplacement: "any", Labelled: true, MaxWait: workMaxWait, StateLease: true, TwoReplicas: h.TwoReplicas,
 	}
+	const managesMail = "--managed-record-types=MX"
 	r := &ordinaryRun{
-		run:    &run{cluster: newMailCluster(ctx, &history{Installation: in, Config: values.configuration()}, log)},
+		run:    &run{cluster: newCluster(ctx, &history{Installation: in, Config: values.configuration()}, log, managesMail)},
 		values: values, eventAt: map[*project]time.Time{}, requestedSince: map[question]time.Time{}, wasPublic: map[string]bool{},
 	}
 	r.startReplicas(ctx, world{}, r.checkWrite)
@@ -334,15 +331,4 @@ func (r *ordinaryRun) checkProblems() {
 		}
 	}
 	r.problemSince = since
-}
-
-// newMailCluster is like newCluster, but its external-dns also manages MX records.
-func newMailCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
-	empty := manifest.None(schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"})
-	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
-	c.client = &protocolClient{}
-	ready := time.Now().Add(startupTime)
-	c.externalDNS = must(externaldns.New(ctx, append(h.flags(), "--managed-record-types=MX"), "", c.sources.Config(), c.client))
-	time.Sleep(time.Until(ready))
-	return c
 }

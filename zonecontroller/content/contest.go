@@ -91,9 +91,7 @@ func (c *contest) decide(last Tenure, now time.Time) verdict {
 	if len(rivals) > 0 && len(deleted) > 0 {
 		in.Delay = HandoverDelay
 	}
-	// With an address, the host can pass at once. So a rival that would publish anything new must wait first.
-	isIdentical := func(x tenancy.Claimant) bool { return x.Match == tenancy.Identical }
-	in.HasAddress = slices.ContainsFunc(deleted, c.isAddress) && (!awaitsRest || slices.ContainsFunc(in.Claimants, isIdentical))
+	in.HasAddress = slices.ContainsFunc(deleted, c.isAddress)
 	out := in.Decide()
 
 	v := verdict{Tenure: Tenure{Tenure: out.Tenure}}
@@ -173,15 +171,18 @@ func (c *contest) isMoving(deleted *entry, rivals map[string][]*entry) bool {
 
 // claimants returns a claimant for each request.
 func (c *contest) claimants(requests []*entry, owner string, rivals map[string][]*entry) []tenancy.Claimant {
-	matches := map[string]tenancy.Match{}
+	matches, repeats := map[string]tenancy.Match{}, map[string]bool{}
 	for namespace, entries := range rivals {
 		matches[namespace] = c.match(entries, c.versionsOf(owner, func(version) bool { return true }))
+		uncopied, requested := recordsOf(c.versionsOf(owner, func(v version) bool { return !v.hasLeft })), recordsOf(entries)
+		maps.DeleteFunc(uncopied, func(r record, _ bool) bool { return requested[r] })
+		repeats[namespace] = len(uncopied) == 0
 	}
 	all := make([]tenancy.Claimant, len(requests))
 	for i, e := range requests {
 		all[i] = tenancy.Claimant{
 			Namespace: e.id.Namespace, Name: e.id.Name, Created: e.created, Match: matches[e.id.Namespace], IsBeside: !c.isAddress(e),
-			LacksAnswer: isChallenge(e.key),
+			LacksAnswer: isChallenge(e.key), Repeats: repeats[e.id.Namespace],
 		}
 	}
 	return all

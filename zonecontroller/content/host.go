@@ -7,12 +7,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// hostIn returns the host of an RRset in a zone, see tenancy.HostOf. The zone's own labels are left out, so that a zone such as
-// _domainkey.example.org does not count as one host.
+// hostIn returns the host of an RRset in a zone.
 func hostIn(zone string, key backend.Key) string {
-	const apex = "@"
-	host := tenancy.HostOf(strings.TrimSuffix(key.Name, zone)+apex, key.Type, func(name string) bool { return name == apex })
-	return strings.TrimSuffix(host, apex) + zone
+	return tenancy.HostOf(key.Name, key.Type, func(name string) bool { return name == zone })
 }
 
 // competingTypes returns the types at one name whose answers a type changes, including itself.

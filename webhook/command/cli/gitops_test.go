@@ -391,7 +391,7 @@ func TestPlanOfPullRequests(t *testing.T) {
 		"two teams at once": {
 			changed: www + other,
 			status:  exitUnpublished,
-			want:    []string{"1 rejected for another object"},
+			want:    []string{"the namespaces a and b contest the name", "1 held"},
 		},
 		"internal deletion": {
 			config:  twoViews,

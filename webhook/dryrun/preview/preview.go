@@ -137,6 +137,9 @@ func Of(names []status.Name, before, after []backend.RRset, format ownername.For
 		switch {
 		case !slices.EqualFunc(old.records, current.records, sameRecord):
 			name.Action = changeOf(old.records, current.records)
+			if name.Action == Delete && n.State == status.Held { // the plan began with empty zones, which had nothing to hold
+				name.Action, name.After = Hold, old.records
+			}
 			if name.Action == Delete && slices.Contains(unfilled, old.object) {
 				name.Action = Hold
 				name.After = old.records
