@@ -150,7 +150,7 @@ func missingInformationHistories() map[string]*history {
 		"a name stays with the namespace to which it has moved": withoutRules().
 			where(func(h *history) { h.Config.Names.Exclusive = new(true) }).
 			withObjects(public).
-			then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
+			then(step{Put: new(public.in("b")), Wait: 61 * time.Minute}, step{Put: new(ingress("o2", www, "10.1.0.2"))}),
 	})
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -131,11 +132,25 @@ func (r *run) checkNamespace(at name, explained status.Name) {
 	for _, denied := range explained.Denied {
 		// Go back step by step, until an event may have given the name to another object.
 		for i := r.now; i > 0 && !r.mayTakeNameFrom(denied.Object.Name, i); i-- {
-			if r.wasSoleOwnerBefore(denied.Object.Name, at, i) {
+			if r.wasSoleOwnerBefore(denied.Object.Name, at, i) && !r.mayHaveReturned(at.host, denied.Object.Namespace, i) {
 				r.violated(keepsNamespace, at, "is denied to %s: %s", denied.Object, denied.Why)
 			}
 		}
 	}
+}
+
+// mayHaveReturned reports whether a host is requested now by a namespace that had requested it before another one was its sole owner at
+// step i, and less than an hour earlier.
+func (r *run) mayHaveReturned(host, soleOwner string, i int) bool {
+	for j := i - 1; j > 0 && r.moments[i].start-r.moments[j].start < tenancy.ReturnTime; j-- {
+		for _, former := range r.moments[j-1].requesting(host) {
+			isOfFormer := func(o object) bool { return o.owner() == former.owner() }
+			if former.owner() != soleOwner && slices.ContainsFunc(r.moments[r.now].requesting(host), isOfFormer) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // mayTakeNameFrom reports whether step i is a valid reason for an object to lose its name.

@@ -207,7 +207,7 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			repair: func(s *stage) { s.network.servers[0].Remove(parentZone, backend.Key{Name: www, Type: "A"}) }, state: status.LeftAlone,
 		},
 		problem.NamesRefused: {
-			cause:  putting(object{Name: "o2", Kind: "ingress", Namespace: "b", Hosts: []string{www}, Addresses: []string{"198.51.100.66"}}),
+			cause:  putting(object{Name: "o2", Kind: "ingress", Namespace: "b", Hosts: []string{"*." + www}, Addresses: []string{"198.51.100.66"}}),
 			repair: removing("o2"), state: status.Published,
 		},
 		problem.NamesHeld: {cause: putting(wwwAt("198.51.100.2").annotated("webhook-pause", "true")), repair: moved, state: status.Held},

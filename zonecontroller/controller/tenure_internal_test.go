@@ -202,6 +202,17 @@ func TestMoveKeepsTheAddress(t *testing.T) {
 	}
 }
 
+func TestCopiedRecordDoesNotKeepAHostFromMoving(t *testing.T) {
+	runJourney(t, func(w journey) {
+		w.apply(shopsRecord(), teamRecord("shop", "www", "TXT", "spf"))
+		w.apply(teamRecord("blog", "www", "A", "192.0.2.2"), teamRecord("blog", "www", "TXT", "spf"))
+		watched := w.watch()
+		w.remove(shopsRecord())
+		time.Sleep(2 * content.HandoverDelay)
+		w.wantSeen(watched, shopsAddress+"; www TXT=spf", "www A=192.0.2.2; www TXT=spf")
+	})
+}
+
 // Neither another address nor a further one gets the host from an owner that still has a record there.
 func TestOwnerWithoutAnAddressKeepsItsHost(t *testing.T) {
 	for _, values := range [][]string{{"192.0.2.66"}, {"192.0.2.1", "192.0.2.66"}} {

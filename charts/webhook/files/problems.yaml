@@ -12,6 +12,7 @@ SpokednsFailoverFails: FailoverFailed|FailoverPutOff
 SpokednsFailoverIncomplete: FailoverIncomplete
 SpokednsNamesFailing: NamesFailing
 SpokednsNamesLeftAlone: NamesLeftAlone
+SpokednsNamesRefused: NamesRefused
 SpokednsNamesWait: NamesHeld
 SpokednsNotSynced: ExternalDNSSilent
 SpokednsOwnerSilent: OwnerSilent
