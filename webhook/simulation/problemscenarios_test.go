@@ -207,8 +207,8 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			repair: func(s *stage) { s.network.servers[0].Remove(parentZone, backend.Key{Name: www, Type: "A"}) }, state: status.LeftAlone,
 		},
 		problem.NamesRefused: {
-			cause:  putting(object{Name: "o2", Kind: "ingress", Namespace: "b", Hosts: []string{"*." + www}, Addresses: []string{"198.51.100.66"}}),
-			repair: removing("o2"), state: status.Published,
+			cause:  inOrder(removing("o1"), waiting(2*time.Minute), reloading(func(f *config.File) { f.Names.Allow = []policy.Grant{} }), original),
+			repair: reverted, state: status.Refused,
 		},
 		problem.NamesHeld: {cause: putting(wwwAt("198.51.100.2").annotated("webhook-pause", "true")), repair: moved, state: status.Held},
 		problem.NamesFailing: {
