@@ -136,6 +136,9 @@ func (c Contest) afterDeletion(t Tenure, leaving int) Outcome {
 	if rank := t.rank(t.Owner); rank < len(t.Former) { // its addresses have gone first
 		t.Left = t.Former[rank].At
 	}
+	if next >= 0 && c.Claimants[next].Carries != nil { // it would pass the title on at once
+		next = c.carriedBy(c.Claimants[next].Namespace)
+	}
 	changesNothing := next >= 0 && c.Claimants[next].Match == Identical
 	if c.Now.Before(t.Due(c.Delay)) && !changesNothing {
 		return Outcome{Tenure: t, Holder: leaving}

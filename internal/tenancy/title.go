@@ -55,8 +55,11 @@ func (t Title) Name() string {
 
 // String describes the title for users.
 func (t Title) String() string {
-	if strings.HasSuffix(string(t), mail) {
-		return "the MX records of " + t.Name()
+	switch string(t[len(t.Name()):]) {
+	case mail:
+		return "the MX record set of " + t.Name()
+	case text:
+		return "the TXT record set of " + t.Name()
 	}
 	return t.Name()
 }
@@ -65,7 +68,8 @@ func (t Title) String() string {
 // www.example.org, and so can whoever has *.www.example.org.
 type Guard struct {
 	Titles []Title // the one with the best right comes first
-	// Prevails means that their owners get the title even if another namespace had it first.
+	// Prevails means that their owners get the title even if another namespace had it first. Otherwise, only the first one that has an
+	// owner counts.
 	Prevails bool
 }
 
@@ -81,11 +85,11 @@ func (t Title) Guard(isApex IsApex) Guard {
 	above, isWildcard := strings.CutPrefix(name, "*.")
 	switch {
 	case part == text:
-		return Guard{Titles: []Title{Title(name + mail)}}
+		return Guard{Titles: []Title{Title(name + mail), Title(name)}}
 	case host != "" && !isApex(host): // a wildcard only has another owner than its host if it came first
 		return Guard{Titles: []Title{Title("*." + host), Title(host)}, Prevails: true}
 	case host != "" && isForMail(strings.TrimSuffix(name, "."+host)):
-		return Guard{Titles: []Title{Title(host + mail)}}
+		return Guard{Titles: []Title{Title(host + mail), Title(host)}}
 	case host != "":
 		return Guard{Titles: []Title{Title(host), Title("*." + host)}, Prevails: true}
 	case isWildcard && (part == challenge || !isApex(above)):

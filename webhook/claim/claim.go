@@ -115,6 +115,8 @@ type Claim struct {
 	// they do not depend on the object and its Gateways alone, as for headless and NodePort Services. TargetsOf returns the targets of one
 	// host.
 	Targets []string
+	// InStatus are the targets in the status of an Ingress whose annotation replaces them, which may be none. Otherwise it is nil.
+	InStatus []string
 	// HostTargets are the targets of each host, if they differ: for a Service with an internal host name, a DNSEndpoint, or a Route with
 	// several Gateways. Otherwise it is nil.
 	HostTargets map[string][]string

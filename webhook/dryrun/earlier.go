@@ -96,6 +96,10 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	isSharedByClusters := func(n status.Name) bool { return len(n.Parts) > 0 }
 	var abandoned, shared []string
 	baseOwner := base.ExternalDNS.OwnerID()
+	if unknown := s.changedWhileHeldIn(base); len(unknown) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the former state does not show the records of %s, such as %s, so the plan cannot tell how "+
+			"they change. To see that, plan in the cluster", preview.Counted(len(unknown), "held name", "held names"), slices.Min(unknown)))
+	}
 	for host := range s.rules.RequestedHosts(s.Watcher().Snapshot()) {
 		// Explain returns one entry for each view with a zone for the host.
 		publishedInBase := slices.DeleteFunc(base.Judge().Explain(host), hasNoRecords)
@@ -121,6 +125,18 @@ func (s *Session) hiddenEffects() (warnings []string) {
 			"those of other programs. To see them, plan with --no-empty-zones and without --diff")
 	}
 	return warnings
+}
+
+// changedWhileHeldIn returns the hosts that the base holds, for example because they are contested, and whose objects have changed since.
+func (s *Session) changedWhileHeldIn(base *Session) (hosts []string) {
+	before, now := base.Watcher().Snapshot(), s.Watcher().Snapshot()
+	isHeld := func(n status.Name) bool { return n.State == status.Held }
+	for host := range base.rules.RequestedHosts(before) {
+		if !reflect.DeepEqual(before.ByHost(host), now.ByHost(host)) && slices.ContainsFunc(base.Judge().Explain(host), isHeld) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
 func (s *Session) deletesRegardlessOfOwner() bool {

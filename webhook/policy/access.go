@@ -174,7 +174,11 @@ func (h *host) lacksAnswer(req *request) bool {
 // the unpublished Service of an ingress controller.
 func (h *host) carries(req, other *request) bool {
 	c, o := req.claim, other.claim
-	hasSameAddress := slices.ContainsFunc(req.targets, func(target string) bool { return slices.Contains(other.targets, target) })
+	served := other.targets
+	if o.InStatus != nil { // anybody can write an annotation
+		served = o.InStatus
+	}
+	hasSameAddress := slices.ContainsFunc(req.targets, func(target string) bool { return slices.Contains(served, target) })
 	switch {
 	case c.Kind == "service":
 		return o.Kind == "ingress" && hasSameAddress && h.isSatisfied(h.alone(req), func(*request) bool { return false })

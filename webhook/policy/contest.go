@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -21,6 +23,7 @@ type contest struct {
 	records   []*retention.Record // the title's published records whose ownership records name an object
 	guardians []standing          // of the titles whose owners also own this one
 	prevails  bool                // see tenancy.Guard
+	hasAlias  bool                // the title is the challenge of a wildcard that is published as a CNAME
 }
 
 // standing is the result of a contest.
@@ -87,6 +90,7 @@ func (c *contest) findRecords() {
 			continue
 		}
 		for _, e := range h.recordsOf(c.title, v.name) {
+			c.hasAlias = c.hasAlias || e.RecordType == endpoint.RecordTypeCNAME && c.title != tenancy.Title(h.name)
 			if record := h.run.retentionRecordOf(v.name, h.name, e); record.HasOwnership && c.showsOwner(record, e.RecordType) {
 				c.records = append(c.records, record)
 			}
@@ -125,6 +129,9 @@ func (c *contest) findGuardians() {
 	c.prevails = guard.Prevails
 	for _, title := range guard.Titles {
 		c.guardians = append(c.guardians, h.run.standingOf(title))
+	}
+	if first := c.guardians[0].tenure; !guard.Prevails && (first.Owner != "" || c.guardians[0].whyUnread != "") {
+		c.guardians = c.guardians[:1]
 	}
 	// A namespace that only has the wildcard by a grant has no better right than the owner of its host.
 	if first, last := c.guardians[0], c.guardians[len(c.guardians)-1]; first.tenure.Owner != last.tenure.Owner {
@@ -465,7 +472,7 @@ func (c *contest) enforce(s *standing, claimants []tenancy.Claimant) {
 		default:
 			req.refused, req.losesRecords = true, tenantOf(req.claim) == s.tenure.Evicted
 			h.refused = append(h.refused, Refusal{
-				Claim: req.claim, Holder: s.holder.claim, Host: h.name, HasGrants: h.run.policy.HasGrants(), through: s.through,
+				Claim: req.claim, Holder: s.holder.claim, Host: h.name, HasGrants: h.run.policy.HasGrants(), title: c.title, through: s.through,
 			})
 		}
 	}
@@ -475,7 +482,9 @@ func (c *contest) enforce(s *standing, claimants []tenancy.Claimant) {
 func (c *contest) chooseWhatIsKept(s *standing, follows, isContested bool) {
 	isOnlyGuarded := c.requestsOf(s.tenure.Owner) == nil && (s.through != "" || follows)
 	hasOwnHistory := s.tenure.HasHistory() && (!isOnlyGuarded || !follows || c.isRemembered())
-	s.isKept, s.isOnlyGuarded = hasOwnHistory || isContested && !isOnlyGuarded, isOnlyGuarded
+	// The CNAME of a load balancer would look like the team's own choice, as soon as an annotation repeats it.
+	mayMislead := c.hasAlias && c.requestsOf(s.tenure.Owner) == nil
+	s.isKept, s.isOnlyGuarded = hasOwnHistory || mayMislead || isContested && !isOnlyGuarded, isOnlyGuarded
 	if isContested {
 		s.keptGuardians = c.guardians
 	}

@@ -158,6 +158,18 @@ func TestTeamsShareAnApex(t *testing.T) {
 		intruder := "crd/blog/x {hosts: [ZONE], beside: [ZONE], others: {ZONE: [" + record + "]}};"
 		newStory(t, "").after(0, site+mailServer, siteAndMail).after(soon, intruder+site+mailServer, siteAndMail).saying("not allowed")
 	}
+	const token = "crd/web/x {hosts: [ZONE], beside: [ZONE], others: {ZONE: [TXT token]}};"
+	newStory(t, "").after(0, site+mailServer, siteAndMail).after(soon, site+mailServer+token, siteAndMail).
+		saying("the TXT record set of example.org belongs to namespace mail")
+
+	const signature = "service/mail/x x.example.net {hosts: [k._domainkey.ZONE], serviceType: ExternalName};"
+	newStory(t, "").after(0, site, "ZONE 10.0.0.1").after(soon, site+signature, "ZONE 10.0.0.1").saying("belongs to the owner of").
+		after(soon, site+signature+mailServer, siteAndMail+"; k._domainkey.ZONE x.example.net").saying(noRefusal)
+
+	mistyped := strings.Replace(mailServer, "{", "{annotations: {DNS/webhook-view: none}, ", 1)
+	newStory(t, "").after(0, site+mailServer, siteAndMail).
+		after(soon, "ingress/web/x 10.0.0.7 {hosts: [ZONE]};"+mistyped, strings.Replace(siteAndMail, "0.1", "0.7", 1)).saying("webhook-view")
+
 	paused := strings.Replace(mailServer, "{", "{annotations: {DNS/webhook-pause: x}, ", 1)
 	newStory(t, "").after(0, site+paused, siteAndMail).saying(`webhook-pause "x": it has no effect`)
 }
@@ -175,6 +187,9 @@ func TestAnotherTeamsWildcardDoesNotAnswerTheChallengeOfTheApex(t *testing.T) {
 		newStory(t, "").after(0, site, "ZONE 10.0.0.1").after(soon, site+balancer, before).
 			after(soon, site+edited, before).after(far, site+edited, before).saying("belongs to the owner of example.org")
 	}
+	repeated := strings.ReplaceAll(chosen, "x.example.net", "lb.example.net")
+	newStory(t, "").after(0, site, "ZONE 10.0.0.1").after(soon, site+balancer, before).after(soon, site+balancer, before).
+		after(soon, site+repeated, before).after(soon, site+repeated, before).after(soon, site+chosen, before)
 	newStory(t, allToHub).after(0, site, "ZONE 203.0.113.10").after(soon, site+chosen, "*.ZONE 203.0.113.10; ZONE 203.0.113.10")
 	newStory(t, "").after(0, alias, "*.ZONE x.example.net").after(soon, site+alias, "*.ZONE x.example.net; ZONE 10.0.0.1").saying(noRefusal)
 }
@@ -200,12 +215,22 @@ func TestOnlyACarrierYields(t *testing.T) {
 			s.saying("!not allowed for " + strings.Fields(c.first)[0])
 		})
 	}
+	newStory(t, noServices).after(0, controller, "").after(soon, controller+"ingress/shop/x 10.0.0.1 {inStatus: []}", "").
+		after(soon, controller+"ingress/shop/x 10.0.0.2 {inStatus: [10.0.0.1]}", blogsOwn)
+}
+
+func TestACarrierDoesNotShortenTheWait(t *testing.T) {
+	const redirect, shop = "httproute/network/x 10.0.0.1 {inheritsHosts: true};", "httproute/shop/x 10.0.0.1;"
+	const blog = "httproute/blog/x 10.0.0.1 {annotations: {DNS/webhook-target: 10.0.0.2}};"
+	newStory(t, "").after(0, shop+redirect, shopsOwn).after(soon, shop+redirect+blog, shopsOwn).after(soon, redirect+blog, shopsOwn).
+		after(30*time.Second, redirect+blog, blogsOwn)
 }
 
 func TestAnAnnotationOfAnotherNamespaceGetsAWarning(t *testing.T) {
 	const ttl = " 10.0.0.1 {annotations: {DNS/ttl: '60'}};"
 	newStory(t, "").after(0, shopsWWW+"ingress/blog/x"+ttl, shopsOwn).saying(noRefusal).
 		saying(`ingress/blog/x: ` + newer + `ttl "60": it has no effect, because another namespace owns www.example.org`)
+	newStory(t, "").after(0, shopsWWW+"ingress/blog/x 10.0.0.1 {annotations: {DNS/webhook-view: public}}", shopsOwn).saying("no effect")
 	newStory(t, "").after(0, "ingress/shop/x"+ttl+"ingress/blog/x"+ttl, shopsOwn).saying("!no effect")
 	newStory(t, dropLAN).after(0, shopsWWW+"ingress/ops/x 10.0.0.2 {ingressClass: lan}", shopsOwn).saying("the view drops ingress/ops/x")
 }

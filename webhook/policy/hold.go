@@ -90,7 +90,7 @@ func (r *run) retentionRecordOf(view, name string, published *endpoint.Endpoint)
 // keepRefused keeps the existing records of refused objects, which are not allowed to use the name. A new restriction must not delete
 // published names.
 func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error {
-	if len(p.host.refused) == 0 {
+	if len(p.host.refused) == 0 && !p.host.hasGuests() {
 		return nil
 	}
 	existing, err := p.existing(requested, ofType)

@@ -1,5 +1,7 @@
 package policy
 
+import "github.com/spokedns/spokedns/internal/tenancy"
+
 // Exclusive reports whether each name belongs to one namespace of one cluster.
 func (p *Policy) Exclusive() bool { return p.exclusive }
 
@@ -19,4 +21,26 @@ func (p Parts) Grants(namespace, name, otherNamespace, ownedName string) bool {
 	}
 	otherOnlyOwnsBaseHost := ownedName != name
 	return otherOnlyOwnsBaseHost && p.run.grants.hasOwnGrant(namespace, name)
+}
+
+// ChoosesNewAlias reports whether a namespace may request a CNAME of its own choice for a name, which a view does not have yet.
+func (p Parts) ChoosesNewAlias(view, namespace, name string) bool {
+	r := p.run
+	if r.facts.Claims == nil {
+		return true
+	}
+	h := &host{run: r, name: name, noticed: nothingNoticed, isUnreported: true}
+	var published []string
+	for _, e := range h.recordsOf(tenancy.Title(name), view) {
+		published = append(published, e.Targets...)
+	}
+	isKnown := false
+	for _, c := range withoutWildcards(r.facts.Claims.ByHost(name), name) {
+		if req := r.knownRequest(c, name); c.Namespace == namespace {
+			if isKnown = true; !includes(published, h.chosenAliases(&req)) {
+				return true
+			}
+		}
+	}
+	return !isKnown
 }

@@ -19,6 +19,7 @@ type Refusal struct {
 	Host      string
 	HasGrants bool // names.allow is set
 
+	title   tenancy.Title // what the Holder owns
 	through tenancy.Title // the title by which the owner has the name; "": the name itself
 	beside  *claim.Claim  // without a Holder: the object that would own the name even if the claim's namespace were allowed to publish it
 }
@@ -34,7 +35,7 @@ func (r Refusal) String() string {
 	if r.through != "" && !holder.Requests(r.Host) {
 		owner = "the owner of " + r.through.String() + ", " + owner
 	}
-	subject := r.Host
+	subject := r.title.String()
 	if r.Holder == nil {
 		subject = denial + ", which"
 	}
@@ -70,6 +71,11 @@ func (h *host) explainRefusals() {
 		isItsRefusal := func(r Refusal) bool { return r.Claim == req.claim }
 		if req.refused && h.isSatisfied(req, func(other *request) bool { return !other.refused }) {
 			h.refused = slices.DeleteFunc(h.refused, func(r Refusal) bool { return isItsRefusal(r) && r.Holder != nil })
+		}
+		if req.isGuest && req.overrides.whyViewsUnknown != "" { // its records stay as they are, but the addresses are not its to hold
+			req.refused = true
+			req.ignored = append(req.ignored, refText(req.claim)+": its records stay as they are: "+req.overrides.whyViewsUnknown)
+			continue
 		}
 		if !isOwner(req) && !req.claim.IsTerminating && !slices.ContainsFunc(h.refused, isItsRefusal) {
 			h.ignoreSettings(req, isOwner)
@@ -109,6 +115,9 @@ func (h *host) holdIfOrderMatters(s standing) {
 // ignoreSettings reports the annotations of an object that only have an effect on the name's owner, unless that has them, too.
 func (h *host) ignoreSettings(req *request, isOwner func(*request) bool) {
 	settings := publishingAnnotations(req.claim, h.name)
+	if req.isGuest { // it chooses the views of its own records
+		delete(settings, "webhook-view")
+	}
 	for i := range h.requests {
 		if owner := &h.requests[i]; isOwner(owner) {
 			ofOwner := publishingAnnotations(owner.claim, h.name)
@@ -127,7 +136,7 @@ func (h *host) ignoreSettings(req *request, isOwner func(*request) bool) {
 }
 
 // publishingAnnotations returns the annotations of an object that change how a host is published, by their names without the prefix.
-// It omits those that choose the answer and the views, whose effect isSatisfied compares.
+// It omits webhook-target, whose effect isSatisfied compares.
 func publishingAnnotations(c *claim.Claim, host string) map[string]string {
 	settings := map[string]string{}
 	for key, value := range c.Annotations {
@@ -140,7 +149,7 @@ func publishingAnnotations(c *claim.Claim, host string) map[string]string {
 		settings[strings.Replace(name, "/", "-", 1)] = value
 	}
 	maps.DeleteFunc(settings, func(name, value string) bool {
-		return name == "webhook-target" || name == "webhook-view" || name == "webhook-pause" && !pauses(value)
+		return name == "webhook-target" || name == "webhook-pause" && !pauses(value)
 	})
 	return settings
 }

@@ -42,9 +42,13 @@ func (rv *review) finding() retention.Finding {
 	rv.record.Interrupted = rv.host.run.facts.Interrupted
 	rv.record.GivenUpAt = rv.host.run.gaveUpAt(rv.record.Object.Kind, rv.record)
 	rv.record.AwaitedUntil = rv.host.run.awaitedUntil(rv.record)
-	rv.record.Unrequested = "neither external-dns nor a known object requests it"
-	if rv.host.run.facts.Claims == nil {
+	switch {
+	case rv.host.run.facts.Claims == nil:
 		rv.record.Unrequested = "external-dns no longer requests it"
+	case rv.record.Type == addressTypes && slices.ContainsFunc(rv.host.requests, func(req request) bool { return req.hasOnlyOtherRecords() }):
+		rv.record.Unrequested = "no object requests its addresses, but its other records stay"
+	default:
+		rv.record.Unrequested = "neither external-dns nor a known object requests it"
 	}
 	if rv.record.Type == addressTypes {
 		rv.record.Addresses = rv.inView.view.addresses.text

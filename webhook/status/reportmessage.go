@@ -62,7 +62,7 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 	case n.State == Dropped:
 		reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
 	case n.State == Published:
-		reasons = append([]string{valuesOf(n.Records), why}, n.Doubts...)
+		reasons = append([]string{valuesOf(n.Records), why}, ignoredSettingsOf(c.Namespace, n.Doubts)...)
 	case of.Reason == report.WithoutAddress:
 		cause := r.examiner.Why(c, host, finding.Unreported)
 		n.State, reasons = Unasked, []string{cmp.Or(cause.Reason, "the object has no address. "+r.Rules.AdviceWithoutAddress(c))}

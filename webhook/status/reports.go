@@ -228,7 +228,7 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return report.Subject{Reason: report.WithoutAddress, Level: report.Remark, Patience: report.Long}, ""
 	case state == Published && r.WhyContested(v.Name, host) != "":
 		return warningOf(report.Contested, report.Brief), why
-	case state == Published && (d.Conflict != "" || hasIgnoredSettings(c.Namespace, d) || d.InNoView != ""):
+	case state == Published && (d.Conflict != "" || len(ignoredSettingsOf(c.Namespace, d.IgnoredSettings)) > 0 || d.InNoView != ""):
 		return warningOf(report.Doubtful, report.Brief), why
 	case exists && r.ChangedBetween(v.Name, host, r.since, r.listedAt):
 		return report.Subject{Reason: report.Published, Level: report.Changed}, ""
@@ -244,12 +244,12 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 	return warningOf(report.Pending, report.Long), why
 }
 
-// hasIgnoredSettings reports whether a decision ignores settings that a namespace can correct. Each message begins with its object.
-func hasIgnoredSettings(namespace string, d view.Decision) bool {
-	return slices.ContainsFunc(d.IgnoredSettings, func(message string) bool {
+// ignoredSettingsOf returns the messages about ignored settings that a namespace can correct. Each message begins with its object.
+func ignoredSettingsOf(namespace string, messages []string) []string {
+	return slices.DeleteFunc(slices.Clone(messages), func(message string) bool {
 		label, _, _ := strings.Cut(message, ": ")
 		object, isObject := claim.ParseRef(label)
-		return !isObject || object.Namespace == namespace
+		return isObject && object.Namespace != namespace
 	})
 }
 

@@ -64,7 +64,7 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 		return Taken, until
 	case isPending && (s == Leaving || s == Held):
 		return situationOf(&verdict)
-	case s == Leaving, s == Unasked && !k.isWanted(host):
+	case s == Leaving, s == Unasked && !k.isWanted(host), s == Held && d.IsUsualLag(time.Now().Unix()):
 		return "", until
 	}
 	return NeedsCorrection, until

@@ -100,8 +100,8 @@ type Decision struct {
 // usualLag is how long external-dns and the webhook can have different versions of an object before that is reported.
 const usualLag = time.Minute
 
-// isUsualLag reports whether a name was only held for a moment at a Unix time, as after every change of its objects.
-func (d Decision) isUsualLag(at int64) bool {
+// IsUsualLag reports whether a name was only held for a moment at a Unix time, as after every change of its objects.
+func (d Decision) IsUsualLag(at int64) bool {
 	return d.Ruling != nil && d.IsLagging && at-d.Since < int64(usualLag/time.Second)
 }
 
@@ -270,9 +270,9 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 	}
 }
 
-// isUsualLag is Decision.isUsualLag for a decision of this round.
+// isUsualLag is Decision.IsUsualLag for a decision of this round.
 func (round *decisionRound) isUsualLag(d *policy.Decision) bool {
-	return d.Detail != nil && d.Detail.IsLagging && round.current[round.HostHash(d.View, d.Host)].isUsualLag(round.start)
+	return d.Detail != nil && d.Detail.IsLagging && round.current[round.HostHash(d.View, d.Host)].IsUsualLag(round.start)
 }
 
 // count counts a decision for the metrics.
@@ -303,7 +303,7 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 		latest.Since = before.Since
 	}
 	round.current[key] = latest
-	return isNew || latest.isUsualLag(round.previousStart) && !latest.isUsualLag(round.start)
+	return isNew || latest.IsUsualLag(round.previousStart) && !latest.IsUsualLag(round.start)
 }
 
 // end stores the decisions in the decisionLog, and their numbers in the metrics.

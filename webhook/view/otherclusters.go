@@ -106,9 +106,14 @@ func adviceForTakenName(v *zones.View) string {
 func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []exclusive.Holder {
 	titles := tenancy.TitlesOf(record.Name, record.Type, o.isApex)
 	holders := o.holdersOf(titles[0])
-	if guard := titles[len(titles)-1].Guard(o.isApex); !backend.Reserved(record.Name) && (guard.Prevails || len(holders) == 0) {
-		// Ownership records do not show who came first, so the host comes before its wildcard.
-		for _, title := range slices.SortedFunc(slices.Values(guard.Titles), func(a, b tenancy.Title) int { return len(a) - len(b) }) {
+	if len(titles) > 1 && o.addsAnswerToChallenge(record, namespace, holders) { // having the wildcard gives no right to that
+		holders, titles = slices.DeleteFunc(holders, func(h exclusive.Holder) bool { return h.IsOwn }), titles[1:]
+	}
+	if guard := titles[0].Guard(o.isApex); !backend.Reserved(record.Name) && (guard.Prevails || len(holders) == 0) {
+		if guard.Prevails { // ownership records do not show who came first, so the host comes before its wildcard
+			slices.SortFunc(guard.Titles, func(a, b tenancy.Title) int { return len(a) - len(b) })
+		}
+		for _, title := range guard.Titles {
 			if ofGuardian := o.holdersOf(title); len(ofGuardian) > 0 {
 				holders = append(holders, ofGuardian...)
 				break
@@ -121,6 +126,14 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 		}
 		return o.rules.InParts(o.known()).Grants(namespace, record.Name, h.Namespace, h.Name)
 	})
+}
+
+// addsAnswerToChallenge reports whether a record at the wildcard of an apex would give _acme-challenge an answer that it lacks now.
+func (o *otherClusters) addsAnswerToChallenge(record exclusive.Record, namespace string, holders []exclusive.Holder) bool {
+	if record.Type == endpoint.RecordTypeCNAME {
+		return o.rules.InParts(o.known()).ChoosesNewAlias(record.View, namespace, record.Name)
+	}
+	return !slices.ContainsFunc(holders, func(h exclusive.Holder) bool { return h.IsOwn && h.Type == record.Type })
 }
 
 func (o *otherClusters) isApex(name string) bool { return isApex(o.views, o.snapshot.Zoning, name) }

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
@@ -252,4 +254,28 @@ func TestTheFirstSynchronizationReportsARecordWithoutAnOwner(t *testing.T) {
 			check(t, "state with "+value, string(s.rig.Explain(manual.Name)[0].State), string(status.LeftAlone))
 		})
 	}
+}
+
+// Beside another cluster's apex, a wildcard can have the name of its load balancer, but no alias that would answer _acme-challenge.
+func TestAWildcardBesideTheApexOfAnotherSpoke(t *testing.T) {
+	withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
+		ask := func(s *spoke, host, target string, annotations map[string]string) {
+			c := &claim.Claim{
+				Ref: claim.Ref{Kind: "ingress", Namespace: s.cluster, Name: "x"}, Hosts: []string{host}, Targets: []string{target},
+				Annotations: annotations,
+			}
+			e := endpoint.NewEndpoint(host, endpoint.SuitableType(target), target).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())
+			s.setObjects([]object{{claim: c, endpoints: eps{e}}})
+			runSpokes(time.Minute, s)
+		}
+		ask(first, "example.org", "10.1.0.1", nil)
+		for _, own := range []string{"10.2.0.1", "lb.example.net"} {
+			ask(second, "*.example.org", own, nil)
+			second.expect("*", noAddress, own)
+			for _, chosen := range []string{own, "x.example.net"} {
+				ask(second, "*.example.org", chosen, map[string]string{"external-dns.kubernetes.io/target": chosen})
+				second.expect("*", noAddress, own)
+			}
+		}
+	})
 }

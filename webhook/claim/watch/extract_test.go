@@ -153,7 +153,7 @@ spec: {rules: [{host: rule.example.org}]}`,
 			label: "ingress/a/i",
 			want: claim.Claim{
 				Hosts: []string{"annotated.example.org"}, IngressClass: "nginx-internal",
-				Targets: []string{"192.0.2.1", "other.example.org"},
+				Targets: []string{"192.0.2.1", "other.example.org"}, InStatus: []string{},
 			},
 		},
 		"ingress: the field beats the legacy class, and defined hosts only": {

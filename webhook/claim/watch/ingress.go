@@ -73,7 +73,11 @@ type ingressSpec struct {
 func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) object {
 	c := r.baseClaim("ingress", m)
 	inStatus := status.targets()
-	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
+	if c.Targets = r.targetAnnotation(m); c.Targets == nil {
+		c.Targets = inStatus
+	} else {
+		c.InStatus = append([]string{}, inStatus...)
+	}
 	defined, inTLS := spec.hosts()
 	servesAnyHost := len(defined) == 0 || slices.Contains(defined, "") // by its default backend, or by a rule without a host
 	r.setSpecHosts(c, m, append(defined, inTLS...)...)

@@ -393,6 +393,12 @@ func TestPlanOfPullRequests(t *testing.T) {
 			status:  exitUnpublished,
 			want:    []string{"the namespaces a and b contest the name", "1 held"},
 		},
+		"a contested name changes": {
+			old:     www + other,
+			changed: other,
+			status:  exitChanges,
+			want:    []string{"the former state does not show the records of 1 held name, such as www.example.org"},
+		},
 		"internal deletion": {
 			config:  twoViews,
 			old:     www,
