@@ -67,16 +67,18 @@ func play(t *testing.T, history string, prevails bool) string {
 
 func TestTheLaws(t *testing.T) {
 	for name, c := range map[string]struct{ history, want string }{
-		"the first one stays":            {"0s shop, 1s blog shop", "shop shop"},
-		"the oldest gets a new name":     {"0s shop blog", "blog"},
-		"a certificate comes last":       {"0s shop blog:implied", "shop"},
-		"a replacement":                  {"0s shop, 1s blog shop, 1s blog, 29s blog shop:pending, 1h blog shop", "shop shop (shop) shop shop"},
-		"a move":                         {"0s shop, 1s blog, 29s blog, 1s blog", "shop (shop) (shop) blog"},
-		"a move with the same answer":    {"0s shop, 1s blog web:same", "shop web"},
-		"a move with other settings":     {"0s shop, 1s blog web:similar, 30s blog web:similar", "shop (shop) web"},
-		"a finalizer":                    {"0s shop, 1s blog shop:leaving, 30s blog shop:leaving, 1s blog shop:leaving", "shop shop blog blog"},
-		"a finalizer without successor":  {"0s shop, 1s shop:leaving, 2h blog:pending shop:leaving, 1s blog shop:leaving", "shop shop shop shop"},
-		"a reinstallation":               {"0s shop, 1s ops, 1m ops, 1m ops shop:pending, 1m ops shop, 1s shop", "shop (shop) ops ops shop!ops shop"},
+		"the first one stays":           {"0s shop, 1s blog shop", "shop shop"},
+		"the oldest gets a new name":    {"0s shop blog", "blog"},
+		"a certificate comes last":      {"0s shop blog:implied", "shop"},
+		"a replacement":                 {"0s shop, 1s blog shop, 1s blog, 29s blog shop:pending, 1h blog shop", "shop shop (shop) shop shop"},
+		"a move":                        {"0s shop, 1s blog, 29s blog, 1s blog", "shop (shop) (shop) blog"},
+		"a move with the same answer":   {"0s shop, 1s blog web:same", "shop web"},
+		"a move with other settings":    {"0s shop, 1s blog web:similar, 30s blog web:similar", "shop (shop) web"},
+		"a finalizer":                   {"0s shop, 1s blog shop:leaving, 30s blog shop:leaving, 1s blog shop:leaving", "shop shop blog blog"},
+		"a finalizer without successor": {"0s shop, 1s shop:leaving, 2h blog:pending shop:leaving, 1s blog shop:leaving", "shop shop shop shop"},
+		"a reinstallation": {
+			"0s shop, 1s ops, 1m ops, 1m ops shop:pending, 1m ops shop, 1s shop", "shop (shop) ops ops shop!ops shop",
+		},
 		"a return to a late rival":       {"0s shop, 1s, 1m, 1m blog, 57m blog shop", "shop (shop) - blog shop!blog"},
 		"a return to a free name":        {"0s shop, 1s, 1m, 1m blog shop:pending", "shop (shop) - shop"},
 		"a name that is given up":        {"0s shop, 1s blog, 1m blog, 59m blog shop", "shop (shop) blog blog"},

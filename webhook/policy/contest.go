@@ -389,7 +389,8 @@ func (c *contest) mayHideRival(req *request, last tenancy.Tenure) bool {
 	}
 	isOtherRequest := func(other *request) bool { return other.claim.Namespace != req.claim.Namespace }
 	isOtherRecord := func(r *retention.Record) bool { return r.Object.Namespace != req.claim.Namespace }
-	hasOtherOwner := last.Owner != "" && last.Owner != tenantOf(req.claim) || !c.isRemembered() && slices.ContainsFunc(c.records, isOtherRecord)
+	hasOtherRecord := !c.isRemembered() && slices.ContainsFunc(c.records, isOtherRecord)
+	hasOtherOwner := hasOtherRecord || last.Owner != "" && last.Owner != tenantOf(req.claim)
 	return hasOtherOwner || slices.ContainsFunc(c.requests, isOtherRequest) || c.whyRecordsAreUnknown() != ""
 }
 

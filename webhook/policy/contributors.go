@@ -93,9 +93,9 @@ func (req *request) hasSetID(rc *rec) bool {
 	return rc.view != allViews && requests(SetID(rc.view, rc.setID))
 }
 
-// oldestPublished returns the first claim, by comesBefore, that is kept and contributes to recs. others names the claims that differ from it
-// in kind and targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves
-// from Ingresses to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
+// oldestPublished returns the first claim, by comesBefore, that is kept and contributes to recs. others names the claims that differ from
+// it in kind and targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name
+// moves from Ingresses to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
 func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requestInView, others []string) {
 	if len(hv.requests) < 2 && len(hv.host.reported) < 2 {
 		return nil, nil

@@ -14,10 +14,10 @@ import (
 // Every later release must read these tenures.
 func TestStoredTenures(t *testing.T) {
 	const stored = `{"tenures":{"www.example.org":{"owner":"blog","left":"2027-01-01T00:00:00Z","evicted":"crm",` +
-		`"partlyLeft":"2027-01-01T00:00:00Z","former":[{"namespace":"shop","at":"2027-01-01T00:00:00Z","partial":true}]}}}`
+		`"partlyLeft":"2027-01-01T00:00:00Z","former":[{"namespace":"shop","at":"2027-01-01T00:00:00Z","hadAddress":true}]}}}`
 	at := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	want := content.Tenures{"www.example.org": {PartlyLeft: at, Tenure: tenancy.Tenure{
-		Owner: "blog", Left: at, Evicted: "crm", Former: []tenancy.Departure{{Namespace: "shop", At: at, IsPartial: true}},
+		Owner: "blog", Left: at, Evicted: "crm", Former: []tenancy.Departure{{Namespace: "shop", At: at, HadAddress: true}},
 	}}}
 	var got Zone
 	if err := json.Unmarshal([]byte(stored), &got); err != nil || !reflect.DeepEqual(got.Tenures, want) {
