@@ -14,7 +14,8 @@ import (
 // layers are the folders of the repository from top to bottom. Each one may only import itself, and those below it.
 var layers = []string{
 	"e2e", "release", "webhook/cmd", "webhook/simulation", "webhook/command", "webhook/dryrun", "webhook/server", "webhook/page",
-	"webhook/status", "webhook/view", "webhook/config", "webhook/policy", "webhook/claim", "webhook/extdns", "webhook/backend", "internal",
+	"webhook/status", "webhook/view", "webhook/config", "webhook/policy", "webhook/claim", "webhook/extdns", "webhook/backend",
+	"webhook/stored", "internal",
 }
 
 // levelOf returns the index of a package's layer. The other programs are no layers: the linter restricts what they share.

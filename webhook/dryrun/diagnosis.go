@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // Diagnose returns what a webhook with a configuration would report after its first synchronizations. Unlike a plan, it continues if
@@ -26,7 +27,7 @@ func (s *Settings) Diagnose(ctx context.Context, f *config.File, canSynchronize 
 	}
 	defer session.Stop()
 	if s.Manifests == nil {
-		session.ReadEdits(ctx)
+		session.ReadStoredState(ctx, stored.Diagnosis)
 	}
 	session.Watcher().AwaitLists(ctx, readTimeout)
 	session.AwaitSites(ctx)

@@ -25,6 +25,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -143,7 +144,7 @@ func (s *Settings) open(ctx context.Context, f *config.File) (*Session, error) {
 		return nil, err
 	}
 	if zones.OfCluster {
-		started.ReadChoices(ctx)
+		started.ReadStoredState(ctx, stored.Plan)
 	}
 	go func() { _ = started.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	return started, nil

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // AwaitSites waits until the address of each site is known, the first attempt to get it has failed, or ctx ends.
@@ -36,37 +36,27 @@ func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 }
 
 // storedState reads the state in the webhook's Lease, if it has one.
-func (s *Server) storedState(ctx context.Context) (stored savedState, _ error) {
+func (s *Server) storedState(ctx context.Context) (stored.Document, error) {
 	settings := s.Configuration().Server
 	name := cmp.Or(settings.StateLease, settings.Lease)
 	if name == "" {
-		return stored, nil
+		return nil, nil
 	}
 	leases, err := leasesIn(s.cluster)
 	if err != nil {
-		return stored, err
+		return nil, err
 	}
 	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
-	if err != nil || text == "" {
-		return stored, err
+	if err != nil {
+		return nil, err
 	}
-	err = json.Unmarshal([]byte(text), &stored)
-	return stored, err
+	return stored.Parse(text)
 }
 
-// ReadChoices gives a run on copies the members of combined targets and the owners of names that the running webhook has chosen, if it
-// can read them.
-func (s *Server) ReadChoices(ctx context.Context) {
-	if stored, err := s.storedState(ctx); err == nil {
-		s.combined.Resume(stored.Combined)
-		s.Current().Provider().RestoreTenures(stored.Tenures)
-	}
-}
-
-// ReadEdits gives a run on copies what the running webhook has stored about earlier configurations. Its diagnosis reports an error.
-func (s *Server) ReadEdits(ctx context.Context) {
-	if stored, err := s.storedState(ctx); err == nil {
-		s.resume(savedState{Edits: stored.Edits})
+// ReadStoredState gives a run on copies what the running webhook has stored for it. The diagnosis reports an error.
+func (s *Server) ReadStoredState(ctx context.Context, reader stored.Reader) {
+	if state, err := s.storedState(ctx); err == nil {
+		s.resume(state, reader)
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -285,7 +286,7 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 }
 
 // renewViews replaces the views by new ones that have not read the zones, because the previous leader may have changed the zones.
-func (s *Server) renewViews(ctx context.Context, before savedState) error {
+func (s *Server) renewViews(ctx context.Context, before stored.Document) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, _, p, err := s.assemble(ctx, s.Configuration(), s.backends)
@@ -297,11 +298,10 @@ func (s *Server) renewViews(ctx context.Context, before savedState) error {
 			cache.Expire()
 		}
 	}
+	s.restore(p, s.backends, before, stored.Leader)
 	if former := s.Current().Provider(); former != nil { // it has checked the heartbeats while the Lease was unreachable
-		before.Silences = append(before.Silences, former.Silences()...)
+		p.InheritSilences(former)
 	}
-	s.restore(p, s.backends, before)
-	s.openEvents.Store(&before.Events)
 
 	views := new(view.Switch)
 	views.Replace(p)

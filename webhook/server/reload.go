@@ -96,8 +96,8 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		}
 	}
 	previous := s.Configuration()
-	if previous == nil { // the first configuration continues with the state from before the restart
-		s.restore(p, backends, s.restored)
+	if previous == nil && s.restored != nil {
+		s.restored(p, backends)
 	}
 	if err := s.useTargets(f, targets); err != nil {
 		closeNewBackends()
@@ -106,8 +106,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 
 	// Nothing can fail from here on.
 	// The watcher must keep the fields of objects that the new rules read, and those that earlier rules have read.
-	edits := cmp.Or(s.Current().Provider(), p).Edits() // there is no current provider before the first configuration
-	s.keepFields(f, rules, edits.Rules)
+	s.keepFields(f, rules, cmp.Or(s.Current().Provider(), p).EarlierRules()) // the first configuration has no current provider
 	s.logLevel.Set(f.Log.SlogLevel())
 	idle := s.Current().Replace(p)
 	s.useJudge(p, f)

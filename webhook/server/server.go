@@ -77,11 +77,11 @@ type Server struct {
 	readyz              readyzHandler
 	idleWaitPerRecord   time.Duration // see longPoll.perRecord
 
-	mu                sync.Mutex         // held while a configuration is applied
-	stopReadyServices context.CancelFunc // nil without readyServices
-	zoneSource        *follow.Source     // nil until a configuration takes zones from DNSZones
-	restored          savedState         // the state from before a restart
-	kept              keptFields         // the fields of objects that the watcher keeps in memory
+	mu                sync.Mutex                                 // held while a configuration is applied
+	stopReadyServices context.CancelFunc                         // nil without readyServices
+	zoneSource        *follow.Source                             // nil until a configuration takes zones from DNSZones
+	restored          func(*view.Provider, []backendkind.Opened) // continues with the state from before a restart; nil until that is read
+	kept              keptFields                                 // the fields of objects that the watcher keeps in memory
 	backends          []backendkind.Opened
 	retired           <-chan struct{} // closed when the unused backends of all previous configurations have been closed
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,30 +17,38 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
-	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/events"
-	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
-	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
-// savedState is what protects names and must survive a restart or a change of the leader. docs/design lists what else protects names, and
-// where that is stored.
-type savedState struct {
-	view.Tenures
-
-	Deletions  []deletion.Blocked           `json:"blockedDeletions,omitempty"`
-	Targets    healthcheck.State            `json:"targets,omitempty"`
-	Combined   combined.State               `json:"combinedTargets,omitzero"`
-	Backends   map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
-	Edits      view.Edits                   `json:"edits,omitzero"`
-	Created    view.Created                 `json:"created,omitempty"`
-	Silences   []view.Silence               `json:"silentClusters,omitempty"`
-	Events     events.Open                  `json:"openEvents,omitempty"`
-	Restore    savedRestore                 `json:"restore,omitzero"`
-	LocalZones []string                     `json:"localZones,omitempty"`
+// storedParts lists all state in the Lease. docs/design lists what else protects names, and where that is stored. The caller must hold mu.
+func (s *Server) storedParts(p *view.Provider, backends []backendkind.Opened) []stored.Part {
+	return append(p.StoredState(),
+		stored.Of("targets", s.targets.State, s.targets.Resume, stored.NewStandby),
+		stored.Of("combinedTargets", s.combined.State, s.combined.Resume, stored.NewStandby, stored.Plan),
+		stored.Of("backends", func() statesByKind { return backendStates(backends) }, func(all statesByKind) { s.resumeBackends(backends, all) }),
+		stored.Of("openEvents", s.knownOpenEvents, func(open events.Open) { s.openEvents.Store(&open) }),
+		stored.Of("restore", func() savedRestore { return s.restoreOf(p) }, func(r savedRestore) { s.resumeRestore(p, r) }, stored.Standby),
+		stored.Of("localZones", p.LocalZones, func(zones []string) { s.state.leaderZones.Store(&zones) }, stored.Standby),
+	)
 }
+
+// restore passes a state to its parts. The caller must hold mu.
+func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before stored.Document, reader stored.Reader) {
+	if err := before.Restore(s.storedParts(p, backends), reader); err != nil && reader == stored.Leader {
+		s.log.Warn(unreadableState, "error", err)
+	}
+	if hasConfiguration := s.kept.rules != nil; hasConfiguration {
+		// The watcher must also keep the labels and annotations that the restored, earlier rules read.
+		s.keepFields(s.kept.file, s.kept.rules, p.EarlierRules())
+	}
+}
+
+const unreadableState = "the Lease has a state that this version cannot read; it is written again"
+
+func (s *Server) knownOpenEvents() (open events.Open) { return *cmp.Or(s.openEvents.Load(), &open) }
 
 // savedRestore is until when an installation waits for the objects of a restore. A Lease from a backup has another UID, so the wait then
 // begins again.
@@ -48,10 +57,17 @@ type savedRestore struct {
 	Ends  time.Time `json:"ends"`
 }
 
+func (s *Server) restoreOf(p *view.Provider) (r savedRestore) {
+	if ends := p.RestoreEnds(); !ends.IsZero() {
+		r = savedRestore{s.state.UID(), ends.UTC()}
+	}
+	return r
+}
+
 // resumeRestore continues the wait for a restore, if it was stored in this very Lease.
-func (s *Server) resumeRestore(p *view.Provider, stored savedRestore) {
-	if s.state.Lease != nil && stored.Lease == s.state.UID() {
-		p.ResumeRestore(stored.Ends)
+func (s *Server) resumeRestore(p *view.Provider, r savedRestore) {
+	if s.state.Lease != nil && r.Lease == s.state.UID() {
+		p.ResumeRestore(r.Ends)
 	}
 }
 
@@ -67,7 +83,7 @@ type stateStore struct {
 	*statelease.Lease // nil: the state is lost when the program exits
 
 	isFollowed  atomic.Bool              // followLeader has read the Lease
-	leaderZones atomic.Pointer[[]string] // its savedState.LocalZones; nil before that
+	leaderZones atomic.Pointer[[]string] // the local zones in it; nil before that
 	hasWarned   atomic.Bool              // of LacksNamesOfLeader
 
 	mu       sync.Mutex // held while the Lease is read or written
@@ -77,17 +93,17 @@ type stateStore struct {
 }
 
 // readState reads the stored state. Without permission to read the Lease, the state is empty.
-func (s *Server) readState(ctx context.Context) (savedState, error) {
+func (s *Server) readState(ctx context.Context) (stored.Document, error) {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	text, err := s.state.Read(ctx)
 	if apierrors.IsForbidden(err) {
 		s.log.WarnContext(ctx, "blocked deletions and unstable addresses are forgotten when the webhook restarts: the permission to get, "+
 			"create and update the Lease is missing", "lease", s.state.Name, "error", err)
-		return savedState{}, nil
+		return nil, nil
 	}
 	if err != nil {
-		return savedState{}, err
+		return nil, err
 	}
 
 	knowsRecentContent := time.Since(s.state.syncedAt) < 2*leaseCheckInterval
@@ -99,46 +115,29 @@ func (s *Server) readState(ctx context.Context) (savedState, error) {
 		s.state.text = text
 	}
 
-	var state savedState
-	if text == "" {
-		return state, nil
-	}
-	if err := json.Unmarshal([]byte(text), &state); err != nil { // everything before the error is used
-		s.log.WarnContext(ctx, "the Lease has a state that this version cannot read; it is written again", "lease", s.state.Name, "error", err)
+	state, err := stored.Parse(text)
+	if err != nil {
+		s.log.WarnContext(ctx, unreadableState, "lease", s.state.Name, "error", err)
 	}
 	return state, nil
 }
 
-// resume continues with the state from before a restart.
-func (s *Server) resume(before savedState) {
+// resume continues with a stored state. Without a configuration, it keeps the state for the first one.
+func (s *Server) resume(before stored.Document, reader stored.Reader) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.restored = before
-	s.openEvents.Store(&before.Events)
-	s.restore(s.Current().Provider(), s.backends, before)
+	if p := s.Current().Provider(); p != nil {
+		s.restore(p, s.backends, before, reader)
+	} else {
+		s.restored = func(p *view.Provider, backends []backendkind.Opened) { s.restore(p, backends, before, reader) }
+	}
 }
 
-// restore passes a state to the health checks, the backends, the watcher and the provider. p is nil before the first configuration.
-func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before savedState) {
-	s.targets.Resume(before.Targets)
-	s.combined.Resume(before.Combined)
-	s.resumeBackends(backends, before.Backends)
-	if hasConfiguration := s.kept.rules != nil; hasConfiguration {
-		// The watcher must also keep the labels and annotations that the restored, earlier rules read.
-		s.keepFields(s.kept.file, s.kept.rules, before.Edits.Rules)
-	}
-	if p != nil {
-		p.RestoreBlockedDeletions(before.Deletions)
-		p.RestoreEdits(before.Edits)
-		p.RestoreCreated(before.Created)
-		p.RestoreTenures(before.Tenures)
-		p.RestoreSilences(before.Silences)
-		s.resumeRestore(p, before.Restore)
-	}
-}
+// statesByKind has the states of backends, by their kind.
+type statesByKind map[string][]json.RawMessage
 
 // resumeBackends passes the states of earlier backends, by kind, to all backends of the same kind.
-func (s *Server) resumeBackends(backends []backendkind.Opened, states map[string][]json.RawMessage) {
+func (s *Server) resumeBackends(backends []backendkind.Opened, states statesByKind) {
 	for _, b := range backends {
 		resumer, ok := b.Backend.(backend.Resumer)
 		if !ok {
@@ -153,8 +152,8 @@ func (s *Server) resumeBackends(backends []backendkind.Opened, states map[string
 }
 
 // backendStates returns the states of all backends that have one, by kind.
-func backendStates(backends []backendkind.Opened) map[string][]json.RawMessage {
-	states := map[string][]json.RawMessage{}
+func backendStates(backends []backendkind.Opened) statesByKind {
+	states := statesByKind{}
 	for _, b := range backends {
 		if resumer, ok := b.Backend.(backend.Resumer); ok {
 			if state := resumer.State(); state != nil {
@@ -188,7 +187,7 @@ func (s *Server) resumeAfterRestart(ctx context.Context) {
 	for ctx.Err() == nil {
 		before, err := s.readState(ctx)
 		if err == nil {
-			s.resume(before)
+			s.resume(before, stored.Leader)
 			s.resumeConfirmations(ctx)
 			s.leadership.allowWrites()
 			return
@@ -213,22 +212,15 @@ func (s *Server) saveState(ctx context.Context) {
 	}
 
 	s.mu.Lock()
-	current := savedState{
-		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
-		Tenures: p.Tenures(), Silences: p.Silences(), LocalZones: p.LocalZones(), Combined: s.combined.State(),
-	}
+	current, err := stored.Save(s.storedParts(p, s.backends))
 	s.mu.Unlock()
-	if ends := p.RestoreEnds(); !ends.IsZero() {
-		current.Restore = savedRestore{s.state.UID(), ends.UTC()}
+	if err == nil {
+		s.writeStateIfDue(ctx, current)
 	}
-	if open := s.openEvents.Load(); open != nil {
-		current.Events = *open
-	}
-	s.writeStateIfDue(ctx, current)
 }
 
 // writeStateIfDue writes a state, unless the Lease is known to have it, or a write has just failed.
-func (s *Server) writeStateIfDue(ctx context.Context, current savedState) {
+func (s *Server) writeStateIfDue(ctx context.Context, current stored.Document) {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	text, err := json.Marshal(current)
@@ -285,35 +277,24 @@ func (s *Server) followLeader(ctx context.Context) error {
 	if err != nil && isFirst && !apierrors.IsForbidden(err) {
 		return fmt.Errorf("read the state of the leader: %w", err)
 	}
-	var state savedState
-	_ = json.Unmarshal([]byte(text), &state) // the leader reports a state that it cannot read
-	p := s.Current().Provider()
-	p.RestoreTenures(state.Tenures)
-	s.resumeRestore(p, state.Restore)
+	state, _ := stored.Parse(text) // the leader reports a state that it cannot read
 	if err == nil {
-		s.state.leaderZones.Store(&state.LocalZones)
-	}
-	if text != "" {
-		s.followEdits(ctx, p, state.Edits)
+		s.resume(state, stored.Standby)
+		s.readConfirmationsOnStandby(ctx)
 	}
 	if err := s.LacksNamesOfLeader(); err != nil && !s.state.hasWarned.Swap(true) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
 		s.podOutbox.Add(events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
 	}
-	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
-		s.targets.Resume(state.Targets)
-		s.combined.Resume(state.Combined)
+	if !s.state.isFollowed.Swap(true) {
+		s.resume(state, stored.NewStandby)
 	}
 	return nil
 }
 
-// followEdits makes a standby replica doubt the same edits as the leader, for the same names.
-func (s *Server) followEdits(ctx context.Context, p *view.Provider, ofLeader view.Edits) {
-	s.mu.Lock()
-	s.keepFields(s.kept.file, s.kept.rules, ofLeader.Rules)
-	s.mu.Unlock()
-	p.FollowEdits(ofLeader)
-	if s.confirmations != nil && p.MayNeedConfirmation() {
+// readConfirmationsOnStandby makes a standby replica doubt the edits of the leader for the same names.
+func (s *Server) readConfirmationsOnStandby(ctx context.Context) {
+	if p := s.Current().Provider(); s.confirmations != nil && p.MayNeedConfirmation() {
 		if all, err := s.confirmations.Read(ctx); err == nil { // the leader reports the error, and removes the used ones
 			p.UseConfirmations(namesOf(all))
 		}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
@@ -34,7 +36,10 @@ func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces in
 			View: "public", Zone: "example.org", Owner: "default", Namespace: fmt.Sprintf("team-%d", i), Share: 0.5, Since: time.Now(),
 		})
 	}
-	p.RestoreBlockedDeletions(blocked)
+	text, _ := json.Marshal(blocked)
+	if err := (stored.Document{"blockedDeletions": text}).Restore(p.StoredState(), stored.Leader); err != nil {
+		t.Fatal(err)
+	}
 	s.views.Store(new(view.Switch))
 	s.Current().Replace(p)
 	return s
@@ -53,8 +58,11 @@ func expectStored(t *testing.T, s *Server, want int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(state.Deletions) != want {
-		t.Errorf("got the blocked deletions of %d namespaces, want %d", len(state.Deletions), want)
+	s.resume(state, stored.Leader)
+	state, _ = stored.Save(s.Current().Provider().StoredState())
+	var blocked []deletion.Blocked
+	if err := json.Unmarshal(state["blockedDeletions"], &blocked); err != nil || len(blocked) != want {
+		t.Errorf("got the blocked deletions of %d namespaces and %v, want %d", len(blocked), err, want)
 	}
 }
 

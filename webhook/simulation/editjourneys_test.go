@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // Indexes in workingSetup.
@@ -155,12 +157,10 @@ func TestARevertRemovesNamesThatWereTooManyToStore(t *testing.T) {
 		r.commit(ctx, func(f *config.File) { f.Names.Allow = nil })
 		r.wantAnswer(t, "all names are allowed", notAllowed, hubAddresses()...)
 
-		provider := r.webhook.Current().Provider()
-		stored := provider.Edits()
-		for i := range stored.Records.Published {
-			stored.Records.Published[i].Hashes = nil
-		}
-		provider.RestoreEdits(stored)
+		parts := r.webhook.Current().Provider().StoredState()
+		state := must(stored.Save(parts))
+		state["edits"] = regexp.MustCompile(`,"hashes":"[^"]*"`).ReplaceAll(state["edits"], nil)
+		mustSucceed(state.Restore(parts, stored.Leader))
 
 		mustSucceed(r.apply(ctx, must(fileOf(workingSetup())), byReload))
 		r.settle(ctx)

@@ -1,7 +1,6 @@
 package view_test
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
-	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // 100 of 120 objects are deleted by mistake, and the deletion limit keeps their names. While they are restored, the webhook restarts, its
@@ -20,17 +19,10 @@ import (
 func TestBlockedDeletionsStayBlocked(t *testing.T) {
 	// restart passes the blocked deletions to a new webhook as JSON, the form in which they are stored.
 	restart := func(t *testing.T, dns *externalDNS, s setup) {
-		state, err := json.Marshal(dns.webhook.Provider().BlockedDeletions())
-		if err != nil {
-			t.Fatal(err)
-		}
-		var before []deletion.Blocked
-		if err := json.Unmarshal(state, &before); err != nil {
-			t.Fatal(err)
-		}
+		before := stateOf(t, dns.webhook.Provider())
 		dns.webhook = view.Switch{}
 		dns.configure(t, s)
-		dns.webhook.Provider().RestoreBlockedDeletions(before)
+		continueWith(t, before, dns.webhook.Provider())
 	}
 	renamed := func(dns *externalDNS, s setup) setup {
 		s.views[0].Name = "world"
@@ -81,7 +73,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 
 				dns.setObjects(append(kept, deleted...))
 				dns.synchronize(t)
-				if left := dns.webhook.Provider().BlockedDeletions(); len(left) > 0 {
+				if left := stateOf(t, dns.webhook.Provider())["blockedDeletions"]; len(left) > 0 {
 					t.Errorf("all are restored, and %v is blocked", left)
 				}
 
@@ -134,4 +126,20 @@ func TestNamesThatARevertMayDeleteDoNotRaiseTheLimit(t *testing.T) {
 			t.Errorf("%d of the older names are left, want all %d", got, len(older))
 		}
 	})
+}
+
+func stateOf(t *testing.T, p *view.Provider) stored.Document {
+	t.Helper()
+	state, err := stored.Save(p.StoredState())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return state
+}
+
+func continueWith(t *testing.T, state stored.Document, p *view.Provider) {
+	t.Helper()
+	if err := state.Restore(p.StoredState(), stored.Leader); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -19,8 +19,8 @@ import (
 // object, such as a misspelled ingress class, or leaves a rule no address to publish. To find such edits, the rules are compared with the
 // earlier ones in a ruleedit.Memory.
 
-// Edits is what a Provider knows about earlier configurations. It is opaque, and is meant to be stored as JSON.
-type Edits struct {
+// edits is what a Provider stores about earlier configurations, so that a wrong edit is recognized and can be reverted.
+type edits struct {
 	Rules   ruleedit.Memory     `json:"rules,omitzero"`
 	Records deletion.Revertible `json:"records,omitzero"`
 }
@@ -52,22 +52,21 @@ func (e *ruleEdits) accept(edit ruleedit.Dangling) {
 	e.dangling = slices.DeleteFunc(slices.Clone(e.dangling), func(d ruleedit.Dangling) bool { return d.Problem() == edit.Problem() })
 }
 
-// Edits returns what must be stored for the next start, so that a wrong edit of the configuration is recognized and can be reverted.
-func (p *Provider) Edits() Edits {
-	memory, _ := p.ruleEdits.get()
-	return Edits{memory, p.deletions.Revertible()}
-}
+func (p *Provider) storedEdits() edits { return edits{p.EarlierRules(), p.deletions.Revertible()} }
 
-// RestoreEdits continues with the state from before a restart, or of the previous leader.
-func (p *Provider) RestoreEdits(stored Edits) {
-	p.ruleEdits.set(stored.Rules, nil)
+func (p *Provider) restoreEdits(stored edits) {
+	if stored.Records.Configuration == "" && stored.Rules.Accepted == nil { // a standby replica keeps its own until the leader has some
+		return
+	}
+	_, dangling := p.ruleEdits.get()
+	p.ruleEdits.set(stored.Rules, dangling)
 	p.deletions.RestoreRevertible(stored.Records)
 }
 
-// FollowEdits gives a standby replica the earlier rules of the leader.
-func (p *Provider) FollowEdits(ofLeader Edits) {
-	_, dangling := p.ruleEdits.get()
-	p.ruleEdits.set(ofLeader.Rules, dangling)
+// EarlierRules returns the rules with which the current ones are compared.
+func (p *Provider) EarlierRules() ruleedit.Memory {
+	memory, _ := p.ruleEdits.get()
+	return memory
 }
 
 // editMonitor compares the rules of one configuration with the earlier ones.

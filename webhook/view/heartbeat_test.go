@@ -221,9 +221,9 @@ func TestAClusterRemembersWhatItHasCreatedBesideAnotherHeartbeat(t *testing.T) {
 		setHeartbeat(heartbeatOn, all...)
 		former.request("a public www 10.1.0.1")
 		rebuilt.request("a public preview 10.2.0.1")
-		check(t, "stored by the first cluster", fmt.Sprint(former.rig.Created()), "[]")
+		check(t, "stored by the first cluster", string(stateOf(t, former.rig.Provider)["created"]), "")
 
-		restarted.rig.RestoreCreated(rebuilt.rig.Created())
+		continueWith(t, stateOf(t, rebuilt.rig.Provider), restarted.rig.Provider)
 		restarted.deleteIngresses()
 		restarted.expect("preview", noAddress, noAddress)
 		restarted.expect("www", hubAddress, "10.1.0.1")

@@ -154,7 +154,7 @@ func TestAMassDeletionInOneClusterNeedsNoConfirmation(t *testing.T) {
 		p.blue.setObjects(nil)
 		p.expectAfter(0, atGreen)
 		p.expectAfter(6*time.Minute, atGreen)
-		if blocked := p.blue.webhook.Provider().BlockedDeletions(); len(blocked) > 0 {
+		if blocked := stateOf(t, p.blue.webhook.Provider())["blockedDeletions"]; len(blocked) > 0 {
 			t.Errorf("deletions are still blocked: %v", blocked)
 		}
 		p.green.setObjects(p.inGreen[1:])

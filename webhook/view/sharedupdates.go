@@ -3,8 +3,6 @@ package view
 import (
 	"context"
 	"errors"
-
-	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
 // UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that are lost
@@ -21,11 +19,5 @@ func (p *Provider) UpdateWithoutLeader(ctx context.Context) error {
 	return p.sharedNames.UpdateWithoutLeader(ctx)
 }
 
-// Silence is how long another cluster has not renewed its heartbeat.
-type Silence = share.Silence
-
-// Silences returns what must be stored, so that a restart or a new leader delays no failover of shared names.
-func (p *Provider) Silences() []Silence { return p.monitors.Silences() }
-
-// RestoreSilences continues with the result of an earlier Silences.
-func (p *Provider) RestoreSilences(stored []Silence) { p.monitors.Restore(stored) }
+// InheritSilences continues to count how long other clusters have been silent, as another Provider of this process has seen it.
+func (p *Provider) InheritSilences(former *Provider) { p.monitors.Restore(former.monitors.Silences()) }

@@ -9,24 +9,25 @@ import (
 
 	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // tenures has the policy.Owners of the last synchronization. The zero value has none.
 type tenures struct {
 	mu     sync.Mutex
 	owners policy.Owners
-	stored *Tenures // what is stored of owners; nil until it is needed
+	stored *storedTenures // what is stored of owners; nil until it is needed
 }
 
-// Tenures is what must be stored about who has which name, so that a restart, a new leader or another replica decides in the same way.
-type Tenures struct {
+// storedTenures is who has which name, so that a restart, a new leader or another replica decides in the same way.
+type storedTenures struct {
 	// Owners has the namespaces of the titles that are only contested.
-	Owners map[tenancy.Title]string `json:"holders,omitempty"`
+	Owners map[tenancy.Title]string
 	// Handovers has the titles whose owners have left.
-	Handovers map[tenancy.Title]tenancy.Tenure `json:"handovers,omitempty"`
+	Handovers map[tenancy.Title]tenancy.Tenure
 }
 
-// maxTenuresSize limits each field of Tenures, in bytes, because both must fit into a Lease beside the other state.
+// maxTenuresSize limits each field of storedTenures, in bytes, because both must fit into a Lease beside the other state.
 const maxTenuresSize = 32 << 10
 
 func (t *tenures) get() policy.Owners {
@@ -48,7 +49,7 @@ func (t *tenures) isDue(now time.Time) bool {
 }
 
 // toStore returns as many tenures as fit: first those that a namespace has now, and then those that were given up last.
-func (t *tenures) toStore() Tenures {
+func (t *tenures) toStore() storedTenures {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stored != nil {
@@ -65,7 +66,7 @@ func (t *tenures) toStore() Tenures {
 		return cmp.Or(freeSince(b).Compare(freeSince(a)), cmp.Compare(a, b))
 	})
 
-	t.stored = &Tenures{Owners: map[tenancy.Title]string{}, Handovers: map[tenancy.Title]tenancy.Tenure{}}
+	t.stored = &storedTenures{Owners: map[tenancy.Title]string{}, Handovers: map[tenancy.Title]tenancy.Tenure{}}
 	ownersSize, handoversSize := 0, 0
 	for _, title := range titles {
 		switch tenure := all[title]; {
@@ -80,24 +81,33 @@ func (t *tenures) toStore() Tenures {
 	return *t.stored
 }
 
-// restore continues with stored tenures. They replace this replica's own ones.
-func (t *tenures) restore(stored Tenures) {
+func (t *tenures) storedState() []stored.Part {
+	holders := func() map[tenancy.Title]string { return t.toStore().Owners }
+	handovers := func() map[tenancy.Title]tenancy.Tenure { return t.toStore().Handovers }
+	return []stored.Part{
+		stored.Of("holders", holders, t.restoreHolders, stored.Standby, stored.Plan),
+		stored.Of("handovers", handovers, t.restoreHandovers, stored.Standby, stored.Plan),
+	}
+}
+
+// restoreHolders continues with stored owners. They replace this replica's own ones.
+func (t *tenures) restoreHolders(owners map[tenancy.Title]string) {
+	own, changed := t.get().Tenures, map[tenancy.Title]tenancy.Tenure{}
+	for title, owner := range owners {
+		// A standby replica can see a deletion before the leader has stored it.
+		if own[title].Owner != owner || own[title].Left.IsZero() {
+			changed[title] = tenancy.Tenure{Owner: owner}
+		}
+	}
+	t.restoreHandovers(changed)
+}
+
+// restoreHandovers continues with stored tenures. They replace this replica's own ones.
+func (t *tenures) restoreHandovers(handovers map[tenancy.Title]tenancy.Tenure) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := map[tenancy.Title]tenancy.Tenure{}
 	maps.Copy(all, t.owners.Tenures)
-	for title, owner := range stored.Owners {
-		// A standby replica can see a deletion before the leader has stored it.
-		if own := all[title]; own.Owner != owner || own.Left.IsZero() {
-			all[title] = tenancy.Tenure{Owner: owner}
-		}
-	}
-	maps.Copy(all, stored.Handovers)
+	maps.Copy(all, handovers)
 	t.owners.Tenures, t.stored = all, nil
 }
-
-// Tenures returns what must be stored about who has which name.
-func (p *Provider) Tenures() Tenures { return p.tenures.toStore() }
-
-// RestoreTenures continues with the decisions of the leader, or those from before a restart.
-func (p *Provider) RestoreTenures(stored Tenures) { p.tenures.restore(stored) }

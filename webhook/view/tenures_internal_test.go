@@ -2,6 +2,7 @@ package view
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/tenancy"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 func leftAt(second int) tenancy.Tenure {
@@ -19,12 +21,11 @@ func leftAt(second int) tenancy.Tenure {
 // afterRestart returns the tenures that a process finds in a text.
 func afterRestart(t *testing.T, text []byte) map[tenancy.Title]tenancy.Tenure {
 	t.Helper()
-	var stored Tenures
-	if err := json.Unmarshal(text, &stored); err != nil {
+	var next tenures
+	state, err := stored.Parse(string(text))
+	if err = errors.Join(err, state.Restore(next.storedState(), stored.Leader)); err != nil {
 		t.Fatal(err)
 	}
-	var next tenures
-	next.restore(stored)
 	return next.get().Tenures
 }
 
@@ -45,7 +46,8 @@ func TestTheMostImportantTenuresFitIntoALease(t *testing.T) {
 	}
 	var first tenures
 	first.set(policy.Owners{Tenures: all})
-	text, err := json.Marshal(first.toStore())
+	state, _ := stored.Save(first.storedState())
+	text, err := json.Marshal(state)
 	if err != nil || len(text) > 80<<10 || len(first.toStore().Owners) < 1000 || len(first.toStore().Handovers) < 200 {
 		t.Fatalf("got %d bytes with %d owners, and %v", len(text), len(first.toStore().Owners), err)
 	}

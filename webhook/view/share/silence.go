@@ -39,7 +39,9 @@ func (m *HeartbeatMonitors) Silences() (all []Silence) {
 func (m *HeartbeatMonitors) Restore(all []Silence) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.restored = map[viewZone][]Silence{}
+	if m.restored == nil {
+		m.restored = map[viewZone][]Silence{}
+	}
 	for _, s := range all {
 		key := viewZone{s.View, s.Zone}
 		m.restored[key] = append(m.restored[key], s)
