@@ -34,10 +34,11 @@ func (v View) mayBePublic() bool {
 	return hasBothKinds && !v.hasOnlyPrivateZones()
 }
 
-// restrictPublicViews keeps private addresses out of the views that are known to be public, unless the user has asked for them.
+// restrictPublicViews keeps private addresses out of the views that are known or named to be public, unless the user has asked for them.
 func (f *File) restrictPublicViews() {
 	for i, v := range f.Views {
-		if v.isPublic() && f.leavesAddressesOpen(v) {
+		isCalledPublic := v.Name == "public" && !v.hasOnlyPrivateZones() && !slices.ContainsFunc(v.Rules, f.rewritesToPrivateAddress)
+		if (v.isPublic() || isCalledPublic) && f.leavesAddressesOpen(v) {
 			f.Views[i].Addresses, f.Views[i].HasDefaultAddresses = policy.OnlyPublic(), true
 		}
 	}
@@ -86,6 +87,13 @@ func (f *File) rewritesToPublicAddress(r policy.Rule) bool {
 		}
 	}
 	return false
+}
+
+func (f *File) rewritesToPrivateAddress(r policy.Rule) bool {
+	return slices.ContainsFunc(f.Targets[r.Target].Static, func(value string) bool {
+		address, err := netip.ParseAddr(value)
+		return err == nil && privateip.Is(address)
+	})
 }
 
 // HasInternalName reports whether the name of the view says that it is for internal clients.

@@ -17,7 +17,14 @@ import (
 // YAML returns the configuration as an equivalent file, in which defaults are included and secrets are replaced by Redacted. Empty
 // settings are omitted if they are empty by default, and so are those that the program chooses by itself.
 func (f *File) YAML() (string, error) {
-	out, err := yaml.MarshalWithOptions(encode(reflect.ValueOf(f)), yaml.IndentSequence(true))
+	stated := *f
+	stated.Views = slices.Clone(f.Views)
+	for i, v := range stated.Views {
+		if v.HasDefaultAddresses { // as a setting, it would delete the records that the default keeps
+			stated.Views[i].Addresses = nil
+		}
+	}
+	out, err := yaml.MarshalWithOptions(encode(reflect.ValueOf(&stated)), yaml.IndentSequence(true))
 	return string(out), err
 }
 

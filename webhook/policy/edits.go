@@ -55,8 +55,8 @@ func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
 }
 
 // FormerKeys returns the keys of the labels and annotations that only earlier rules read. Edits needs them.
-func (p *Policy) FormerKeys(earlier ruleedit.Memory) (keys []string) {
-	for _, selection := range earlier.Accepted {
+func (p *Policy) FormerKeys(earlier []ruleedit.Rule) (keys []string) {
+	for _, selection := range earlier {
 		r := compileSelection(selection)
 		labelKeys := keysOf(r.labels, r.selectors.labels, r.selectors.gatewayLabels)
 		keys = append(keys, slices.DeleteFunc(labelKeys, p.ReadsLabel)...)

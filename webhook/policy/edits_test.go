@@ -221,7 +221,7 @@ func FuzzStoredRules(f *testing.F) {
 		}
 		conditions := []ruleedit.Condition{{Field: "ingressClasses", Value: "public"}, {Field: field, Value: value}}
 		stored := ruleedit.Memory{Accepted: []ruleedit.Rule{{View: "public", Action: "keep", Conditions: conditions}, {Conditions: conditions}}}
-		p.FormerKeys(stored) // must not panic
+		p.FormerKeys(stored.Accepted) // must not panic
 		if _, next := p.InParts(policy.Facts{Claims: shopAndWiki()}).Edits(stored); len(next.Accepted) != 2 {
 			t.Errorf("the accepted rules are %v, want the filters and one rule", next.Accepted)
 		}

@@ -57,6 +57,7 @@ type Policy struct {
 	includesWithoutAddress bool                // a rule has evenWithoutAddress
 	listed                 map[string][]string // the views in which rules with evenWithoutObject list a host
 
+	config      Config
 	selections  []ruleedit.Rule
 	fingerprint string
 }

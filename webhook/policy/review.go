@@ -19,7 +19,8 @@ func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retenti
 	// The verdict also depends on whether endpoints can be built, but they are not needed here. The only error is that the existing records
 	// are unknown, and the caller has passed the one that matters.
 	decided, _, _ := inView.publish(p.part)
-	return inView.review(record, decided)
+	rv := review{inView: inView, host: inView.host, verdict: decided, record: record}
+	return rv.withoutOwnJudgement(rv.finding())
 }
 
 // review is the question whether one existing record of a host stays in a view.
@@ -50,7 +51,7 @@ func (rv *review) finding() retention.Finding {
 	default:
 		rv.record.Unrequested = "neither external-dns nor a known object requests it"
 	}
-	if rv.record.Type == addressTypes {
+	if rv.record.Type == addressTypes && (!rv.inView.view.hasDefaultAddresses() || rv.host.run.isLocal(rv.record.View)) {
 		rv.record.Addresses = rv.inView.view.addresses.text
 		rv.record.Forbidden = slices.DeleteFunc(slices.Clone(rv.record.Values), rv.inView.view.addresses.allows)
 	}
@@ -75,7 +76,18 @@ func (rv *review) finding() retention.Finding {
 	}
 	found := retention.Decide(rv.record, objects)
 	found.Suspicion = rv.host.run.suspicionOf(found)
+	found.IsObjectDeleted = found.Cause == retention.NoObjectLeft && !found.AwaitsRestore() && rv.host.run.isDeleted(rv.record.Object)
 	return found
+}
+
+// isDeleted reports whether the webhook watches the kind of an object, and knows that the object has been deleted.
+func (r *run) isDeleted(object claim.Ref) bool {
+	if r.facts.Claims == nil {
+		return false
+	}
+	isWatched, _ := r.facts.Claims.Watched(object.Kind)
+	c := r.facts.Claims.ByRef(object)
+	return isWatched && (c == nil || c.IsTerminating)
 }
 
 // inactiveRequests returns the objects that have no effect on what is published, but may keep an existing record: those that are filtered

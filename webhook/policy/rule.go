@@ -73,6 +73,7 @@ func compile(c Config) *Policy {
 		filters:                c.Filters.compile(),
 		includesWithoutAddress: c.IncludesWithoutAddress(),
 		listed:                 c.listedHosts(),
+		config:                 c,
 		selections:             c.selections(),
 		fingerprint:            c.fingerprint(),
 	}

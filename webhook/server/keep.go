@@ -20,7 +20,7 @@ type keptFields struct {
 }
 
 // keepFields makes the watcher read all objects again if it lacks fields for these rules, or for earlier ones. The caller must hold mu.
-func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier ruleedit.Memory) {
+func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier []ruleedit.Rule) {
 	before := s.kept
 	formerKeys := rules.FormerKeys(earlier)
 	s.kept.file = f

@@ -337,7 +337,7 @@ func (s *Server) newProvider(
 	} else {
 		c.DryRun = f.DryRun
 		c.SynchronizesOnce = s.isCommand
-		c.AwaitsRestore = true
+		c.AwaitsRestore, c.LeaseUID = true, s.state.uid
 		c.Heartbeat = f.WritesHeartbeat()
 		c.Version = s.invocation.ProgramVersion
 		c.Cluster = s.ClusterID

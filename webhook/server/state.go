@@ -12,7 +12,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -30,7 +29,6 @@ func (s *Server) storedParts(p *view.Provider, backends []backendkind.Opened) []
 		stored.Of("combinedTargets", s.combined.State, s.combined.Resume, stored.NewStandby, stored.Plan),
 		stored.Of("backends", func() statesByKind { return backendStates(backends) }, func(all statesByKind) { s.resumeBackends(backends, all) }),
 		stored.Of("openEvents", s.knownOpenEvents, func(open events.Open) { s.openEvents.Store(&open) }),
-		stored.Of("restore", func() savedRestore { return s.restoreOf(p) }, func(r savedRestore) { s.resumeRestore(p, r) }, stored.Standby),
 		stored.Of("localZones", p.LocalZones, func(zones []string) { s.state.leaderZones.Store(&zones) }, stored.Standby),
 	)
 }
@@ -49,27 +47,6 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 const unreadableState = "the Lease has a state that this version cannot read; it is written again"
 
 func (s *Server) knownOpenEvents() (open events.Open) { return *cmp.Or(s.openEvents.Load(), &open) }
-
-// savedRestore is until when an installation waits for the objects of a restore. A Lease from a backup has another UID, so the wait then
-// begins again.
-type savedRestore struct {
-	Lease types.UID `json:"lease"`
-	Ends  time.Time `json:"ends"`
-}
-
-func (s *Server) restoreOf(p *view.Provider) (r savedRestore) {
-	if ends := p.RestoreEnds(); !ends.IsZero() {
-		r = savedRestore{s.state.UID(), ends.UTC()}
-	}
-	return r
-}
-
-// resumeRestore continues the wait for a restore, if it was stored in this very Lease.
-func (s *Server) resumeRestore(p *view.Provider, r savedRestore) {
-	if s.state.Lease != nil && r.Lease == s.state.UID() {
-		p.ResumeRestore(r.Ends)
-	}
-}
 
 const (
 	saveInterval   = time.Second
@@ -90,6 +67,13 @@ type stateStore struct {
 	text     string     // the content of the Lease when it was last read or written
 	syncedAt time.Time  // when the Lease was last known to have this content
 	failedAt time.Time  // when the state could not be saved; zero: the last attempt was successful
+}
+
+func (s *stateStore) uid() string {
+	if s.Lease == nil {
+		return ""
+	}
+	return string(s.UID())
 }
 
 // readState reads the stored state. Without permission to read the Lease, the state is empty.

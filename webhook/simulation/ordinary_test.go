@@ -63,18 +63,28 @@ func simulateOrdinary(t *testing.T, h *ordinaryHistory, log *slog.Logger) (found
 		defer cancel()
 
 		r := startOrdinary(ctx, h, log)
-		for _, e := range h.events() {
+		events := h.events()
+		for i, e := range events {
 			if r.watch(e.at - r.elapsed()); r.hasFailed() {
 				break
 			}
 			log.Info("STEP", "step", e)
-			r.perform(ctx, e)
+			if isInBatch := i+1 < len(events) && events[i+1].at == e.at && events[i+1].object.purpose == preview; isInBatch && e.chore == "" {
+				r.note(e)
+			} else {
+				r.perform(ctx, e)
+			}
 		}
 		r.watch(time.Minute + settlingTime()) // a new webhook delays deletions for a minute
 		for len(r.problemSince) > 0 && !r.hasFailed() {
 			r.watch(time.Minute)
 		}
-		r.checkNothingIsLeft()
+		for end := time.Now().Add(defaultOptions().Rails.KeepAddresses); h.Previews != nil && len(r.leftOver()) > 0 && time.Now().Before(end); {
+			r.watch(5 * time.Minute)
+		}
+		if left := r.leftOver(); len(left) > 0 && !r.hasFailed() {
+			r.violate(goneLeave, "no object requests %v", left)
+		}
 		r.stopExternalDNS()
 		r.stopReplicas()
 		found = r.failures
@@ -288,17 +298,15 @@ func (r *ordinaryRun) hasSettled(o workObject) bool {
 	return !isRecent && !o.isLeaving && r.isDue(o) && !r.hasObject(o.project, isOtherApp)
 }
 
-// checkNothingIsLeft checks that an object requests each record at the end.
-func (r *ordinaryRun) checkNothingIsLeft() {
+// leftOver returns the records that no object requests.
+func (r *ordinaryRun) leftOver() []question {
 	left := r.published()
 	for _, o := range r.objects {
 		for q := range r.values.replies(o) {
 			delete(left, q)
 		}
 	}
-	if len(left) > 0 && !r.hasFailed() {
-		r.violate(goneLeave, "no object requests %v", slices.Collect(maps.Keys(left)))
-	}
+	return slices.Collect(maps.Keys(left))
 }
 
 // alertPatience has the time after which each alert of the chart fires. It is 0 for a critical one, whose problem must never occur.

@@ -14,6 +14,7 @@ type ordinaryHistory struct {
 	TwoReplicas    bool
 	Projects       []project
 	Chores         []chore
+	Previews       *previews
 }
 
 // project is what a team does with one host. It deploys at Start, and then does its jobs one after the other.
@@ -54,6 +55,27 @@ const (
 	switchKind    task = "move between Ingress and HTTPRoute"
 )
 
+// previews are the names of a CI system. Some expire one batch after the other, and a clean-up deletes the others at once.
+type previews struct {
+	Batches, PerBatch int           `shrink:"never"`
+	Every, Lifetime   time.Duration `shrink:"never"`
+	CleanUp           time.Duration // after the last batch
+	OwnNamespaces     bool
+}
+
+func (p *previews) events() (all []workEvent) {
+	cleanUp := time.Duration(p.Batches)*p.Every + p.CleanUp
+	for i := range p.Batches * p.PerBatch {
+		name, at := fmt.Sprint("pr-", i), time.Duration(i/p.PerBatch)*p.Every
+		o := workObject{project: &project{Host: name + "." + parentZone}, purpose: preview, kind: "ingress", namespace: "ci", name: name}
+		if o.address = "198.51.100.250"; p.OwnNamespaces {
+			o.namespace = name
+		}
+		all = append(all, workEvent{at: at, object: o}, workEvent{at: min(at+p.Lifetime, cleanUp), object: o, isRemoval: true})
+	}
+	return all
+}
+
 // chore is what the platform does to the webhook.
 type chore struct {
 	At   time.Duration
@@ -87,6 +109,9 @@ func (h *ordinaryHistory) events() (all []workEvent) {
 	for i, p := range h.Projects {
 		all = append(all, p.events(i)...)
 	}
+	if h.Previews != nil {
+		all = append(all, h.Previews.events()...)
+	}
 	for _, c := range h.Chores {
 		all = append(all, workEvent{at: c.At, chore: c.Kind})
 	}
@@ -107,6 +132,13 @@ func generateOrdinary(seed uint64) *ordinaryHistory {
 		atApex := []project{{Host: parentZone}, {Host: parentZone, IsMail: true}, {Host: "*." + parentZone}}
 		for _, p := range some(g, pick(g, 2, 3, 3), atApex...) {
 			h.Projects = append(h.Projects, g.project(p))
+		}
+	}
+
+	if g.chance(12) { // up to 100 a minute
+		h.Previews = &previews{
+			Batches: 3 + g.IntN(5), PerBatch: pick(g, 5, 10, 25), Every: g.seconds(15, 25, 50), Lifetime: g.seconds(45, 90, 600),
+			CleanUp: g.seconds(0, 20, 120), OwnNamespaces: g.chance(40),
 		}
 	}
 

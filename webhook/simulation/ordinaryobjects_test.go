@@ -28,6 +28,7 @@ type purpose string
 const (
 	teamApp           purpose = "application"
 	teamText          purpose = "TXT record"
+	preview           purpose = "preview"
 	equalGuest        purpose = "guest with the same answer"
 	internalGuest     purpose = "guest with only the same internal answer"
 	unpublishedGuest  purpose = "guest that no view publishes"

@@ -21,8 +21,8 @@ import (
 
 // The properties of slips. They have no exceptions, and foreignIntact applies, too.
 const (
-	// A mistake costs a zone at most 20 names or half of its names, and 20 more if it has a second cause. A restore, a mistyped rule and
-	// a copy of the values change no name.
+	// A mistake costs a zone at most 20 names or half of its names, and 20 more if it has a second cause. Only short-lived names can
+	// leave one after the other. A restore, a mistyped rule and a copy of the values change no name.
 	onlyMeantGo property = "many names only go if somebody meant it"
 	// Up to 20 names leave without a confirmation: at once if they are excluded, and otherwise after their delay.
 	goneLeave property = "names that are really gone leave"
@@ -52,6 +52,7 @@ type slipRun struct {
 	*slipHistory
 	first *slipCluster
 	zones *network
+	edits int // the harmless ones
 
 	mu      sync.Mutex
 	changed map[name]bool // the names whose records were changed or deleted in this step
@@ -70,6 +71,10 @@ func simulateSlips(t *testing.T, h *slipHistory, log *slog.Logger) (found []viol
 		}
 		r.first = r.newCluster(ctx, log, "first")
 		r.first.start(ctx)
+		if h.DeploysAfterEdit {
+			time.Sleep(slipReaction)
+			r.editHarmlessly(ctx)
+		}
 		for _, s := range append([]slip{{}}, h.Steps...) {
 			log.Info("STEP", "step", compact(s))
 			r.execute(ctx, s)
@@ -91,16 +96,17 @@ func (r *slipRun) newCluster(ctx context.Context, log *slog.Logger, identity str
 }
 
 // configuration returns the README's rules for a class, and an internal view.
-func (h *slipHistory) configuration(class string) configuration {
+func (r *slipRun) configuration(class string) configuration {
 	rule := policy.Rule{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Rewrite, Target: "hub"}
-	if h.KeepsAddresses {
+	unrelated := policy.Rule{Match: policy.Match{Hosts: []string{fmt.Sprintf("*.lab%d.%s", r.edits, parentZone)}}, Action: policy.Drop}
+	if r.KeepsAddresses {
 		rule.Action, rule.Target = policy.Keep, ""
 	}
 	return configuration{
 		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
 		Views: []viewSettings{
 			{Name: "internal", Server: internalServer},
-			{Name: "public", Server: publicServer, Addresses: policy.OnlyPublic(), Rules: []policy.Rule{rule, {Action: policy.Drop}}},
+			{Name: "public", Server: publicServer, Addresses: policy.OnlyPublic(), Rules: []policy.Rule{unrelated, rule, {Action: policy.Drop}}},
 		},
 	}
 }
@@ -144,8 +150,35 @@ func (c *slipCluster) restart(ctx context.Context) {
 	c.start(ctx)
 }
 
+// editHarmlessly changes a rule that selects nothing. Every second edit replaces the pod.
+func (r *slipRun) editHarmlessly(ctx context.Context) {
+	r.edits++
+	if r.first.world.config = r.configuration("public"); r.edits%2 == 0 {
+		r.first.restart(ctx)
+	} else {
+		mustSucceed(r.first.webhook.Use(ctx, r.first.file(r.first.world.config), reuseBackends))
+	}
+	time.Sleep(slipReaction)
+}
+
+func (r *slipRun) dropAll(ctx context.Context) {
+	r.first.world.config.Views[publicServer].Rules[0].Match = policy.Match{Namespaces: []string{"a*"}}
+	r.first.restart(ctx)
+	time.Sleep(3 * time.Minute)
+	if changed := r.takeChanged(); r.Apps*r.HostsPerApp > defaultOptions().Rails.MaxDeleteMin {
+		r.expectUnchanged(changed)
+	}
+	r.first.world.config = r.configuration("public")
+	r.first.restart(ctx)
+}
+
 func (r *slipRun) execute(ctx context.Context, s slip) {
+	if s.Edit {
+		r.editHarmlessly(ctx)
+	}
 	switch {
+	case s.Dropped:
+		r.dropAll(ctx)
 	case s.Mistake != nil:
 		r.makeMistake(ctx, s.Mistake)
 	case s.Restore != nil:
@@ -163,8 +196,14 @@ func (r *slipRun) execute(ctx context.Context, s slip) {
 }
 
 func (r *slipRun) makeMistake(ctx context.Context, m *massMistake) {
+	if m.Lasting {
+		r.first.stop()
+		r.first.api.deleteLeases()
+		r.first.start(ctx)
+		time.Sleep(time.Minute + slipReaction)
+	}
 	objects := r.objects()
-	var excluded, affected []string
+	var excluded, affected, shortLived []string
 	for app, o := range r.objects()[:m.Apps] {
 		i := slices.IndexFunc(objects, func(other object) bool { return other.Name == o.Name })
 		affected = append(affected, o.Hosts...)
@@ -175,6 +214,9 @@ func (r *slipRun) makeMistake(ctx context.Context, m *massMistake) {
 			objects[i].Addresses, excluded = []string{"10.0.0.1"}, append(excluded, o.Hosts...)
 		case deletedObject:
 			objects = slices.Delete(objects, i, i+1)
+			if !m.Lasting && m.Gap > 0 {
+				shortLived = append(shortLived, o.Hosts...)
+			}
 		}
 		r.first.setObjects(objects)
 		time.Sleep(m.Gap)
@@ -201,7 +243,7 @@ func (r *slipRun) makeMistake(ctx context.Context, m *massMistake) {
 	}
 	time.Sleep(2 * time.Minute)
 	for server := range fleetServers {
-		lost := r.lacking(server, affected)
+		lost := slices.DeleteFunc(r.lacking(server, affected), func(host string) bool { return slices.Contains(shortLived, host) })
 		total := r.Apps*r.HostsPerApp + 1 - server // the internal view has the TXT record
 		if allowed := max(rails.MaxDeleteMin, total/2) + (len(m.Causes)-1)*rails.MaxDeleteMin; len(lost) > allowed {
 			r.first.fail(onlyMeantGo, "server %d has lost %d of %d names", server, len(lost), total)

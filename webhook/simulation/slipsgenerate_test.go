@@ -11,14 +11,17 @@ type slipHistory struct {
 	Apps, HostsPerApp int  `shrink:"never"`
 	KeepsAddresses    bool // the public view has the objects' own addresses, and not the hub's
 	Elected           bool
+	DeploysAfterEdit  bool            // the objects arrive just after a harmless edit
 	Foreign           []foreignRecord `shrink:"whole"`
 	Steps             []slip
 }
 
-// slip has one of its fields.
+// slip has one of its fields, besides Edit.
 type slip struct {
 	Mistake  *massMistake
 	Restore  *clusterRestore
+	Edit     bool // a harmless edit comes first
+	Dropped  bool // a rule that is too wide drops all names
 	Mistyped bool // an edit misspells the class in the public rule
 	Copy     bool // a second cluster gets the same values
 }
@@ -28,6 +31,7 @@ type massMistake struct {
 	Causes  []cause // the objects take turns
 	Apps    int     `shrink:"never"`
 	Gap     time.Duration
+	Lasting bool // the webhook has found the records, and so their names are not short-lived
 	Pause   bool // afterwards, the last object is paused and resumed
 	Restart bool // afterwards, the webhook restarts
 }
@@ -90,5 +94,15 @@ func generateSlips(seed uint64) *slipHistory {
 		copied := slip{Copy: g.chance(60)}
 		h.Steps = append(h.Steps, pick(g, wrong, wrong, wrong, wrong, restored, restored, restored, slip{Mistyped: true}, copied))
 	}
+	for i := range h.Steps {
+		s := &h.Steps[i]
+		if s.Mistake != nil {
+			s.Mistake.Lasting = g.chance(60)
+		}
+		if s.Edit = g.chance(40); s.Mistake == nil && s.Restore == nil && !s.Mistyped && !s.Copy || s.Mistyped && g.chance(50) {
+			s.Dropped, s.Mistyped = true, false
+		}
+	}
+	h.DeploysAfterEdit = g.chance(40)
 	return h
 }

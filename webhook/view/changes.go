@@ -132,8 +132,8 @@ func (in *intake) readLabels(x *write.Entry, e *endpoint.Endpoint, as role) {
 	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
 		x.Owner = owner
 	}
-	if as == roleNew && in.rules.Exclusive() {
-		x.Namespace = ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
+	if as == roleNew && x.Old == nil {
+		x.Requester = strings.Clone(e.Labels[endpoint.ResourceLabelKey]) // so that the request can be freed
 	}
 	if as == roleDeleted {
 		x.TakenOver = x.TakenOver || e.Labels[ownership.TakenOver] != ""

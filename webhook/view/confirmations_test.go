@@ -58,11 +58,21 @@ func withLimit(t *testing.T, edit func(*setup)) *spoke {
 	return s
 }
 
+// aWeek is the time after which a name is no longer young.
+const aWeek = 7 * 24 * time.Hour
+
+// requestLasting is request, for long enough that the limit protects the names from the deletion of their objects.
+func (s *spoke) requestLasting(ingresses ...string) {
+	s.request(ingresses...)
+	time.Sleep(aWeek)
+	s.request(ingresses...)
+}
+
 func TestAConfirmationReleasesExactlyItsNamesOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, nil)
 		all := slices.Concat(ingressesOf("a", 4), ingressesOf("b", 4), ingressesOf("c", 1))
-		s.request(all...)
+		s.requestLasting(all...)
 		s.request(ingressesOf("c", 1)...)
 		s.expectSuspicious(16) // eight names in two views
 
@@ -73,7 +83,7 @@ func TestAConfirmationReleasesExactlyItsNamesOnce(t *testing.T) {
 		s.expect("b0", hubAddress, "10.1.0.1")
 		s.expectSuspicious(8)
 
-		s.request(all...)
+		s.requestLasting(all...)
 		s.request(ingressesOf("c", 1)...)
 		s.expect("a0", hubAddress, "10.1.0.1")
 		s.expectSuspicious(16)
@@ -83,7 +93,7 @@ func TestAConfirmationReleasesExactlyItsNamesOnce(t *testing.T) {
 func TestAConfirmationAfterARevertIsDiscarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, nil)
-		s.request(ingressesOf("a", 4)...)
+		s.requestLasting(ingressesOf("a", 4)...)
 		s.deleteIngresses()
 		listed := s.suspicious("")
 		s.request(ingressesOf("a", 4)...)
@@ -96,7 +106,7 @@ func TestAConfirmationAfterARevertIsDiscarded(t *testing.T) {
 func TestAConfirmedNameStaysIfItsObjectReturnsBeforeExternalDNSReadsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, nil)
-		s.request(ingressesOf("a", 4)...)
+		s.requestLasting(ingressesOf("a", 4)...)
 		s.deleteIngresses()
 		s.rig.UseConfirmations(s.suspicious(""))
 
@@ -136,7 +146,7 @@ func TestTheConfirmationOfAnEditReleasesNoLaterMistake(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := withLimit(t, nil)
-				s.request(slices.Concat(ingressesOf("a", 4), ingressesOf("b", 1))...)
+				s.requestLasting(slices.Concat(ingressesOf("a", 4), ingressesOf("b", 1))...)
 				s.edit = edit
 				s.reload()
 				runSpokes(time.Minute, s)
@@ -160,7 +170,7 @@ func TestAConfirmationDoesNotReleaseTheSameMistakeAgain(t *testing.T) {
 	for _, restored := range []time.Duration{time.Minute, 0} {
 		synctest.Test(t, func(t *testing.T) {
 			s := withLimit(t, nil)
-			s.request(ingressesOf("a", 4)...)
+			s.requestLasting(ingressesOf("a", 4)...)
 			objects := s.objects
 			s.deleteIngresses()
 			listed := s.suspicious("")
@@ -221,7 +231,7 @@ func TestFurtherDeletionsDoNotBlockThoseThatWereConfirmedWhileTheyWaited(t *test
 		s := withLimit(t, nil)
 		s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes, c.DeleteAfter = 0.5, 2, 10*time.Minute }
 		s.reload()
-		s.request(slices.Concat(ingressesOf("a", 3), ingressesOf("b", 3))...)
+		s.requestLasting(slices.Concat(ingressesOf("a", 3), ingressesOf("b", 3))...)
 		s.request(ingressesOf("b", 3)...)
 		left := s.confirm(s.listed(status.Delayed, "a"))
 		s.deleteIngresses()
@@ -237,7 +247,7 @@ func TestAnInternalObjectWithTheSameHostEndsNoBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, nil)
 		objects := ingressesOf("a", 6)
-		s.request(objects...)
+		s.requestLasting(objects...)
 		s.deleteIngresses()
 		s.request(objects[1:]...)
 		s.request(append(objects[1:], "b internal a0 10.1.0.2")...)

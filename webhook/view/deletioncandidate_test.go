@@ -295,6 +295,7 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 
 		dns.setObjects(slices.Concat(a, b))
 		dns.settle(t)
+		time.Sleep(aWeek)
 		// Namespace a deletes two objects, which is below the limit. Namespace b deletes all, which is blocked.
 		dns.setObjects(a[2:])
 		wantNames("deleted", len(a)+len(b))

@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/write"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -21,8 +22,9 @@ import (
 
 // edits is what a Provider stores about earlier configurations, so that a wrong edit is recognized and can be reverted.
 type edits struct {
-	Rules   ruleedit.Memory     `json:"rules,omitzero"`
-	Records deletion.Revertible `json:"records,omitzero"`
+	Rules    ruleedit.Memory     `json:"rules,omitzero"`
+	Records  deletion.Revertible `json:"records,omitzero"`
+	Versions []version           `json:"versions,omitempty"`
 }
 
 // ruleEdits has the earlier rules, and the edits that were dangling in the last synchronization.
@@ -30,6 +32,7 @@ type ruleEdits struct {
 	mu       sync.Mutex
 	memory   ruleedit.Memory
 	dangling []ruleedit.Dangling
+	versions versions
 }
 
 func (e *ruleEdits) get() (ruleedit.Memory, []ruleedit.Dangling) {
@@ -52,7 +55,10 @@ func (e *ruleEdits) accept(edit ruleedit.Dangling) {
 	e.dangling = slices.DeleteFunc(slices.Clone(e.dangling), func(d ruleedit.Dangling) bool { return d.Problem() == edit.Problem() })
 }
 
-func (p *Provider) storedEdits() edits { return edits{p.EarlierRules(), p.deletions.Revertible()} }
+func (p *Provider) storedEdits() edits {
+	memory, _ := p.ruleEdits.get()
+	return edits{memory, p.deletions.Revertible(), p.ruleEdits.versions.toStore()}
+}
 
 func (p *Provider) restoreEdits(stored edits) {
 	if stored.Records.Configuration == "" && stored.Rules.Accepted == nil { // a standby replica keeps its own until the leader has some
@@ -60,19 +66,20 @@ func (p *Provider) restoreEdits(stored edits) {
 	}
 	_, dangling := p.ruleEdits.get()
 	p.ruleEdits.set(stored.Rules, dangling)
+	p.ruleEdits.versions.restore(stored.Versions)
 	p.deletions.RestoreRevertible(stored.Records)
 }
 
 // EarlierRules returns the rules with which the current ones are compared.
-func (p *Provider) EarlierRules() ruleedit.Memory {
+func (p *Provider) EarlierRules() []ruleedit.Rule {
 	memory, _ := p.ruleEdits.get()
-	return memory
+	return slices.Concat(memory.Accepted, p.ruleEdits.versions.selections())
 }
 
 // editMonitor compares the rules of one configuration with the earlier ones.
 type editMonitor struct {
 	rules     *policy.Policy
-	limit     deletion.Limit
+	limit     limit.Limit
 	earlier   *ruleEdits
 	deletions *deletion.Tracker
 	log       *slog.Logger
@@ -98,7 +105,9 @@ func (m *editMonitor) compare(facts policy.Facts) ([]ruleedit.Dangling, ruleedit
 
 // accept remembers the configuration of a synchronization, and warns once of each dangling edit.
 func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
-	m.deletions.NoteConfiguration(m.rules.Fingerprint(), time.Now())
+	now := time.Now()
+	m.deletions.NoteConfiguration(m.rules.Fingerprint(), now)
+	m.earlier.versions.use(m.rules, now)
 	alreadyWarned := m.problems()
 	dangling, nextMemory := m.compare(facts)
 	m.earlier.set(nextMemory, dangling)
@@ -110,13 +119,26 @@ func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 	}
 }
 
-// saveRevertible stores which names are about to be created shortly after an edit, so that they are known if the edit is reverted. They are
+// saveRevertible stores which names are about to be created because of an edit, so that they are known if the edit is reverted. They are
 // stored before they are created, because the webhook may be killed in between.
-func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome) {
+func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome, f *factSource) {
+	editOf := m.earlier.versions.causes(time.Now(), func() policy.Facts { return f.of(f.objects(), snapshot) })
+	if editOf == nil {
+		return
+	}
 	hasNew := false
 	for _, j := range jobs {
-		if m.deletions.NotePlanned(j.View.In(j.Zone), out.RecordChanges(j.Entries), snapshot, time.Now()) {
-			hasNew = true
+		byEdit := map[deletion.Edit][]deletion.Key{}
+		for c := range out.RecordChanges(j.Entries) {
+			if !c.IsNewRecord(snapshot) {
+				continue
+			}
+			if edit, found := editOf(c); found {
+				byEdit[edit], hasNew = append(byEdit[edit], deletion.GroupOf(c.View, c.Key)), true
+			}
+		}
+		for edit, created := range byEdit {
+			m.deletions.NotePublished(j.View.Name, j.Zone, edit, created)
 		}
 	}
 	if hasNew && m.save != nil {

@@ -79,7 +79,7 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 	}
 	facts.Published = f.keepable(snapshot)
 	facts.Encrypted = snapshot.HasEncryptedOwner
-	facts.Reverted = f.deletions.Reverted(zoneOf)
+	facts.Reverted = f.deletions.Reverted(zoneOf, f.edits.rules.Fingerprint(), f.edits.rules.NamesFingerprint())
 	facts.Covers = func(view, name string) bool { return zoneOf(view, name) != "" }
 	facts.IsApex = func(name string) bool { return isApex(f.views, snapshot.Zoning, name) }
 	facts.IsPublic = func(view, name string) bool {

@@ -60,7 +60,7 @@ func (g *gate) carryOut(ctx context.Context, entries []*write.Entry, snapshot *z
 	for _, j := range jobs {
 		useExistingOwnership(j, snapshot)
 	}
-	g.edits.saveRevertible(ctx, jobs, snapshot, &out) // before the write, during which the webhook may be killed
+	g.edits.saveRevertible(ctx, jobs, snapshot, &out, g.retainer.facts) // before the write, during which the webhook may be killed
 	return g.write(ctx, entries, jobs, snapshot, &out)
 }
 
@@ -78,7 +78,7 @@ func (g *gate) write(ctx context.Context, entries []*write.Entry, jobs []*write.
 	reasons := g.decisionLog.currentReasons()
 	err := g.writer.Report(entries, out, reasons.forChanges(g.deletions.Pending(time.Now())))
 	if !g.writer.DryRun {
-		g.deletions.NoteChanges(out.RecordChanges(entries))
+		g.deletions.NoteChanges(out.RecordChanges(entries), time.Now())
 		g.repeats.note(ctx, g.log, g.metrics, entries, out)
 	}
 	g.decisionLog.logFailures(ctx, g.log, entries, out)

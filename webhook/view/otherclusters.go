@@ -71,9 +71,10 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 // Apply, because the listing can be newer, and the owner ID of external-dns is certain now.
 func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) error {
 	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: sharing.Share}
-	holders := o.holdersFor(record, x.Namespace)
+	namespace := ownership.Namespace(x.Requester)
+	holders := o.holdersFor(record, namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
-		return o.errOfAnotherCluster(record.Name, x.Namespace, rival)
+		return o.errOfAnotherCluster(record.Name, namespace, rival)
 	}
 	return o.checkOwnerIsReadable(record.Name, holders)
 }

@@ -241,6 +241,7 @@ func TestTheDeletionLimitAppliesToCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSplitZone(t, "", ingressesIn("sub", 30)...)
 		before := s.has(parentZone)
+		time.Sleep(aWeek)
 		s.addChild()
 		s.run()
 		s.want(before, "0 owned")

@@ -61,15 +61,11 @@ func (r *restore) endsAfter(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// RestoreEnds returns what must be stored, so that a later process knows that the installation is not new. It is zero before the first
-// synchronization.
-func (p *Provider) RestoreEnds() time.Time { return p.restore.get() }
-
-// ResumeRestore continues with the result of an earlier RestoreEnds.
-func (p *Provider) ResumeRestore(ends time.Time) {
-	p.restore.mu.Lock()
-	defer p.restore.mu.Unlock()
+// resume continues with the end of an earlier process, so that the installation is not new.
+func (r *restore) resume(ends time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if !ends.IsZero() && time.Until(ends) <= RestoreTime { // the clock of the previous leader may be ahead
-		p.restore.ends = ends
+		r.ends = ends
 	}
 }

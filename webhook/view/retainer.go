@@ -16,14 +16,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/write"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 func (c *Config) rails() deletion.Settings {
-	limit := deletion.Limit{Share: c.MaxDeleteShare, Always: c.MinDeletes}
-	return deletion.Settings{Limit: limit, DeleteAfter: c.DeleteAfter, KeepAddresses: c.KeepAddresses}
+	return deletion.Settings{
+		Limit: limit.Limit{Share: c.MaxDeleteShare, Always: c.MinDeletes}, DeleteAfter: c.DeleteAfter, KeepAddresses: c.KeepAddresses,
+	}
 }
 
 // retainer decides whether an existing record that external-dns does not request is kept or deleted. It asks the rules why the record is

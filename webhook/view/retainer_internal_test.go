@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -24,7 +25,7 @@ func retainerWith(t *testing.T, records ...string) (*retainer, adjustInput) {
 	edits := &editMonitor{rules: rules, earlier: &ruleEdits{}, deletions: tracker}
 	r := &retainer{
 		rules: rules, zones: lister, confirmed: &confirmations{}, deletions: tracker, log: slog.New(slog.DiscardHandler),
-		rails: deletion.Settings{Limit: deletion.Limit{Share: 1}, DeleteAfter: time.Minute},
+		rails: deletion.Settings{Limit: limit.Limit{Share: 1}, DeleteAfter: time.Minute},
 		facts: &factSource{
 			config: &Config{Registry: lister.Registry}, views: &lister.Views, edits: edits, confirmed: &confirmations{}, deletions: tracker,
 			tenures: &tenures{},

@@ -123,7 +123,7 @@ func useOf(v *deletion.Verdict) share.Use {
 	lacksObject := v.Cause == retention.NoObjectLeft || v.Cause == retention.DefinitionMissing
 	switch {
 	case !isAddress || isDeletedNow:
-	case lacksObject && v.Action == deletion.Block:
+	case lacksObject && (v.Action == deletion.Block || v.IsCrowded && v.Action == deletion.Wait):
 		return share.Blocked
 	case lacksObject:
 		return share.Leaving

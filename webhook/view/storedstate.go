@@ -20,5 +20,36 @@ func (p *Provider) StoredState() []stored.Part {
 		stored.Of("created", created, p.deletions.RestoreCreated),
 		stored.Of("edits", p.storedEdits, p.restoreEdits, stored.Standby, stored.Diagnosis),
 		stored.Of("silentClusters", p.monitors.Silences, p.monitors.Restore),
+		stored.Of("restore", p.sinceInstallation, p.resumeInstallation, stored.Standby),
 	)
+}
+
+// installation is what only holds for the objects of one installation. A Lease from a backup has another UID. Its cluster then waits for
+// a restore, and has not created any record.
+type installation struct {
+	Lease       string           `json:"lease"`
+	RestoreEnds time.Time        `json:"ends"`
+	Young       []deletion.Young `json:"young,omitempty"`
+}
+
+func (p *Provider) sinceInstallation() installation {
+	ends := p.restore.get()
+	if ends.IsZero() {
+		return installation{}
+	}
+	return installation{p.config.leaseUID(), ends.UTC(), p.deletions.Young(time.Now())}
+}
+
+func (p *Provider) resumeInstallation(before installation) {
+	if before.Lease == p.config.leaseUID() {
+		p.restore.resume(before.RestoreEnds)
+		p.deletions.RestoreYoung(before.Young)
+	}
+}
+
+func (c *Config) leaseUID() string {
+	if c.LeaseUID == nil {
+		return ""
+	}
+	return c.LeaseUID()
 }

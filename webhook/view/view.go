@@ -90,7 +90,9 @@ type Config struct {
 	DeleteAfter time.Duration
 	// AssumesAges is policy.Facts.AssumesAges.
 	AssumesAges bool
-	// AwaitsRestore keeps the names of absent objects for RestoreTime after the first synchronization, or as ResumeRestore says.
+	// LeaseUID returns the UID of the Lease that has the StoredState. nil: there is none.
+	LeaseUID func() string
+	// AwaitsRestore keeps the names of absent objects for RestoreTime after the first synchronization, unless a restart continues it.
 	AwaitsRestore bool
 	// KeepAddresses is how long a name keeps the address of an object that has lost it (rails.keepAddresses). Names with the address of a
 	// target are kept as long as the object exists.

@@ -18,6 +18,7 @@ const (
 	Dropped    Ground = 'd' // a rule or an annotation drops its object
 	NoAddress  Ground = 'n' // the rules leave its object no address that the view allows
 	Forbidden  Ground = 'o' // the view allows none of its values
+	Presumed   Ground = 'p' // only a default excludes it, or a rule that looks misspelled
 	Reverted   Ground = 'r' // the edit that allowed its name was reverted
 	Revoked    Ground = 'w' // a webhook in front of this one deletes it
 	Superseded Ground = 's' // another record takes its place
@@ -25,7 +26,7 @@ const (
 
 // Hides reports whether an earlier ground may still apply. An incomplete object is not gone, but it may still be filtered out or excluded.
 func (f Finding) Hides(earlier Ground) bool {
-	mayApply := earlier == Dropped && !f.IsUndropped || slices.Contains([]Ground{Filtered, NoAddress, Forbidden, Reverted}, earlier)
+	mayApply := earlier == Dropped && !f.IsUndropped || slices.Contains([]Ground{Filtered, NoAddress, Forbidden, Presumed, Reverted}, earlier)
 	return f.Ground == Undecided || f.Ground == Incomplete && mayApply
 }
 

@@ -26,7 +26,7 @@ type Candidate struct {
 // SetFinding sets why the record is kept or deleted.
 func (d *Candidate) SetFinding(f retention.Finding) {
 	d.finding = f
-	d.isReplaced = d.Record.Replacement == retention.ReplacementRequested
+	d.isReplaced = d.Record.Replacement == retention.ReplacementRequested && f.Ground != retention.Presumed
 }
 
 // Zone returns the zone of the record.

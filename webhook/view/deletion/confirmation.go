@@ -37,7 +37,7 @@ const movedGround = "moved" // see retention.Finding.HasMoved
 
 // GroundsAfterEdit returns the grounds of the deletions that can follow from an edit of a rule. They need no second confirmation.
 func GroundsAfterEdit() []string {
-	return []string{string(retention.Dropped), string(retention.NoAddress), movedGround}
+	return []string{string(retention.Dropped), string(retention.NoAddress), string(retention.Presumed), movedGround}
 }
 
 // GroundText returns the Confirmation.Ground for a deletion.

@@ -4,11 +4,12 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 )
 
 // Settings are the section rails of the configuration.
 type Settings struct {
-	Limit                      Limit
+	Limit                      limit.Limit
 	DeleteAfter, KeepAddresses time.Duration
 }
 

@@ -38,7 +38,8 @@ type Tracker struct {
 	sawDeletion   bool                    // external-dns has requested a deletion, which it never does with --policy=upsert-only
 	limitMessages map[zoneKey]string
 	blocks        map[blockKey]*block
-	losses        map[zoneKey]*losses
+	limits        map[zoneKey]zoneLimit
+	young         youngRecords
 	readSince     map[zoneKey]time.Time // since when each zone has been read without interruption
 	revertible    Revertible
 }
@@ -51,7 +52,7 @@ func NewTracker() *Tracker {
 	return &Tracker{
 		states: recordStates{}, adjusts: 1, readZones: map[zoneKey]bool{}, deletedFor: map[Key]string{},
 		pending: map[Key]pendingDeletion{}, limitMessages: map[zoneKey]string{}, removedAt: map[Key]time.Time{},
-		blocks: map[blockKey]*block{}, losses: map[zoneKey]*losses{},
+		blocks: map[blockKey]*block{}, limits: map[zoneKey]zoneLimit{},
 	}
 }
 
@@ -109,7 +110,8 @@ func (t *Tracker) Forget(view string) {
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.states, func(k Key, _ map[string]*recordState) bool { return k.View == view })
 	maps.DeleteFunc(t.pending, func(k Key, _ pendingDeletion) bool { return k.View == view })
-	maps.DeleteFunc(t.losses, func(k zoneKey, _ *losses) bool { return k.view == view })
+	maps.DeleteFunc(t.limits, func(k zoneKey, _ zoneLimit) bool { return k.view == view })
+	t.young.forget(view)
 	maps.DeleteFunc(t.deletedFor, func(k Key, _ string) bool { return k.View == view })
 	maps.DeleteFunc(t.readZones, func(k zoneKey, _ bool) bool { return k.view == view })
 	maps.DeleteFunc(t.readSince, func(k zoneKey, _ time.Time) bool { return k.view == view })

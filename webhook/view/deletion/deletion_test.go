@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -50,7 +51,7 @@ func publishedZone(t *testing.T) (Input, *policy.Policy) {
 
 	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
 	in := Input{
-		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: configuredDeleteAfter, KeepAddresses: configuredKeepAddresses},
+		Settings: Settings{Limit: limit.Limit{Share: 0.5, Always: 2}, DeleteAfter: configuredDeleteAfter, KeepAddresses: configuredKeepAddresses},
 		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}),
 		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}

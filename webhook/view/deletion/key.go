@@ -33,14 +33,15 @@ const maxTypesInGroup = 3
 
 // recordState is what the webhook remembers about the records of a Key, whose Type is a retention.TypeGroup.
 type recordState struct {
-	origins [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
-	types   uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
-	created uint8                   // the RRsets of the group that this cluster is known to have created; see typeBit
-	ground  retention.Ground        // the last one that a complete review has found; Undecided while the record is requested
-	written [maxTypesInGroup]uint16 // the valuesHash of what this process has last written to each RRset; 0 if it has written nothing
-	adjust  uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
-	began   int64                   // when that Adjust began, in Unix nanoseconds
-	changed int64                   // when the record was last requested or changed its ground, in Unix nanoseconds; 0: not in this process
+	origins    [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
+	types      uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
+	created    uint8                   // the RRsets of the group that this cluster is known to have created; see typeBit
+	hasExisted bool                    // the record was found or written, and this process has not deleted it
+	ground     retention.Ground        // the last one that a complete review has found; Undecided while the record is requested
+	written    [maxTypesInGroup]uint16 // the valuesHash of what this process has last written to each RRset; 0 if it has written nothing
+	adjust     uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
+	began      int64                   // when that Adjust began, in Unix nanoseconds
+	changed    int64                   // when the record was last requested or changed its ground, in Unix nanoseconds; 0: not in this process
 }
 
 // origin returns the origin of the RRset with a type.

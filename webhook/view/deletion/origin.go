@@ -47,6 +47,7 @@ func (t *Tracker) NoteExisting(s *zones.Snapshot) {
 				continue
 			}
 			state := t.states.add(GroupOf(content.View, r.Key))
+			state.hasExisted = true
 			if state.origin(r.Type) == originOther { // the zero value: nothing is known about the record yet
 				state.setOrigin(r.Type, originInitial)
 			}
@@ -58,10 +59,11 @@ func isOwnershipRecord(set *backend.RRset) bool { return zones.OwnerIDIn(set) !=
 
 // NoteChanges stores the changes that were made. If a deleted record is created again, another program did that, unless external-dns
 // requests it.
-func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
+func (t *Tracker) NoteChanges(made iter.Seq[Change], now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var inherited []Key // a record that replaces one that this cluster has not created is only an update
+	var inherited []Key          // a record that replaces one that this cluster has not created is only an update
+	hadExisted := map[Key]bool{} // the deleted records, unless another one replaces them
 	for change := range made {
 		key := GroupOf(change.View, change.Key)
 		state := t.states.add(key)
@@ -69,14 +71,23 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 			if change.Old != nil && !state.isOnlyOurs(change.Old) {
 				inherited = append(inherited, key)
 			}
+			hadExisted[key] = true
 			t.noteDeletion(change)
 			continue
 		}
-		if change.Old == nil {
-			t.noteGain(change.ViewZone)
+		if change.Old == nil && !state.hasExisted && !hadExisted[key] { // a record that returns after the loss of its zone stays lasting
+			t.young.add(key, now)
 		}
+		state.hasExisted = true
+		delete(hadExisted, key)
 		state.setOrigin(change.Key.Type, originRequested)
 		state.noteWrite(change)
+	}
+	for key := range hadExisted {
+		if !t.requests(key) {
+			t.states.get(key).hasExisted = false
+			t.young.remove(key)
+		}
 	}
 	for _, key := range inherited {
 		t.states.get(key).created = 0

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -62,7 +63,7 @@ func TestADeletionAtAFormerServiceDoesNotAllowOneAtTheNewService(t *testing.T) {
 		return tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), isReplaced)
 	}
 
-	tracker.NoteChanges(slices.Values([]Change{created, deleted}))
+	tracker.NoteChanges(slices.Values([]Change{created, deleted}), time.Now())
 	if err := checkDeletion(); err != nil {
 		t.Errorf("a record from a backup cannot be deleted: %v", err)
 	}
@@ -80,7 +81,7 @@ func TestOnlyARecordOfTheSameObjectCountsAsRestored(t *testing.T) {
 		tracker, zone := NewTracker(), (&zones.View{Name: "public"}).In("example.org")
 		record := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}}
 		deleted := Change{ViewZone: zone, Key: record.Key, Old: record, Owner: "default", Object: c.deletedFor}
-		tracker.NoteChanges(slices.Values([]Change{{ViewZone: zone, Key: record.Key, New: record}, deleted}))
+		tracker.NoteChanges(slices.Values([]Change{{ViewZone: zone, Key: record.Key, New: record}, deleted}), time.Now())
 		tracker.Forget("another view")
 		deleted.Object = c.returnsFor
 		if err := tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), nil); (err == nil) != c.mayBeDeleted {

@@ -24,6 +24,8 @@ func finding(letter byte) retention.Finding {
 		'2': dropped(retention.Drops{Met: 0b11}),
 		'e': dropped(retention.Drops{Conditions: "edited", Met: 0b11}),
 		'g': {Cause: retention.NoObjectLeft, Ground: retention.Gone, Reason: "gone"},
+		'G': {Cause: retention.NoObjectLeft, Ground: retention.Gone, Reason: "deleted", IsObjectDeleted: true},
+		'j': {Cause: retention.ExcludedByRule, Ground: retention.Presumed, Suspicion: "a default"},
 		'd': {Cause: retention.DefinitionMissing, Ground: retention.Gone, Reason: "no definition"},
 		'f': {Cause: retention.NotSelected, Ground: retention.Filtered, Reason: "filtered"},
 		's': {Cause: retention.NotSelected, Ground: retention.Filtered, Suspicion: "a typing error"},
@@ -77,13 +79,14 @@ func playIn(t *testing.T, in Input, history string) *site {
 	for step := range strings.SplitSeq(history, ", ") {
 		switch verb, argument, _ := strings.Cut(step, " "); verb {
 		case "restart", "upgrade":
-			blocked, revertible := s.Blocked(), s.Revertible()
+			blocked, revertible, young := s.Blocked(), s.Revertible(), s.Young(s.in.Now)
 			if verb == "upgrade" {
 				blocked[0] = withoutGrounds(blocked[0])
 			}
 			s.Tracker = NewTracker()
 			s.Restore(blocked, s.in.Now)
 			s.RestoreRevertible(revertible)
+			s.RestoreYoung(young)
 		case "forget":
 			s.Forget(argument)
 		case "confirm-first":
@@ -120,11 +123,15 @@ func playIn(t *testing.T, in Input, history string) *site {
 		case "load":
 			s.in.Now = s.in.Now.Add(time.Second)
 			s.NoteConfiguration(argument, s.in.Now)
-		case "create":
-			s.NoteChanges(slices.Values([]Change{{ViewZone: s.zone, Key: backend.Key{Name: "new.example.org", Type: "A"}, New: &backend.RRset{}}}))
+		case "create": // the names that have a letter in the argument
+			for i, letter := range argument {
+				created := Change{ViewZone: s.zone, Key: backend.Key{Name: host(i), Type: "A"}, New: &backend.RRset{}}
+				if letter != '.' {
+					s.NoteChanges(slices.Values([]Change{created}), s.in.Now)
+				}
+			}
 		case "publish-first":
-			created := Change{ViewZone: s.zone, Key: backend.Key{Name: host(0), Type: "A"}, New: &backend.RRset{}}
-			s.NotePlanned(s.zone, slices.Values([]Change{created}), zoneWith(t, "txt", "").Snapshot, s.in.Now)
+			s.NotePublished("public", s.zone.Zone, Edit{ChangedAt: s.in.Now}, []Key{{Name: host(0)}})
 		default:
 			at, err := strconv.Atoi(verb)
 			if err != nil {
@@ -173,7 +180,7 @@ func (s *site) synchronize(t *testing.T, letters string) {
 // delete removes records from the zone. Their names are never requested again.
 func (s *site) delete(t *testing.T, due []*Candidate) {
 	t.Helper()
-	s.NoteChanges(attempts(due))
+	s.NoteChanges(attempts(due), s.in.Now)
 	for _, c := range due {
 		s.isDeleted[c.Name] = true
 	}

@@ -36,7 +36,8 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 	refusal := Refusal{View: zone.View.Name, Zone: zone.Zone, ByNamespace: map[string]int{}}
 	var example *Candidate
 	for _, candidate := range candidates {
-		if r.verdict(candidate).isReportedAsBlocked() {
+		// external-dns may never delete anything, as with --policy=upsert-only.
+		if r.verdict(candidate).isReportedAsBlocked() && (r.sawDeletion || candidate.finding.Ground == retention.Presumed) {
 			refusal.Records += len(candidate.rrsets)
 			refusal.ByNamespace[ownership.Namespace(candidate.object)] += len(candidate.rrsets)
 			// Prefer a record whose object external-dns does not select: the message below can then name a wrong filter as the cause.
@@ -45,7 +46,7 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 			}
 		}
 	}
-	if example == nil || !r.sawDeletion { // external-dns may never delete anything, as with --policy=upsert-only
+	if example == nil {
 		return Refusal{}, false
 	}
 
@@ -55,7 +56,7 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 		refusal.Message += fmt.Sprintf("%s, such as %s: %s", namespaceList(refusal.ByNamespace), example.Name, edit)
 	} else {
 		refusal.Message += fmt.Sprintf(": that is more than %.0f%% of the records of owner %q%s. Example: %s: %s. "+
-			"The limit is rails.maxDeleteShare. %s",
+			"The limit is rails.maxDeleteShare, and also counts the records that were deleted just before. %s",
 			example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace), example.Name, example.finding.Reason,
 			adviceFor(example.finding))
 	}

@@ -24,6 +24,7 @@ type Change struct {
 	Key           backend.Key
 	Old, New      *backend.RRset
 	Owner, Object string // from the labels of external-dns
+	Requester     string // the object that requests New
 	TakenOver     bool   // external-dns took ownership of the record after another program had created it
 }
 

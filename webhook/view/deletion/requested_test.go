@@ -158,11 +158,9 @@ func TestACNAMENeedsTheDeletionOfTheAddress(t *testing.T) {
 
 func TestOnlyNewNamesAreRevertible(t *testing.T) {
 	for changes, want := range map[string]bool{"+MX": true, "+AAAA": false, "=MX": false, "-MX": false} {
-		tracker, in := NewTracker(), zoneWith(t, "txt", "A")
-		tracker.RestoreRevertible(Revertible{ChangedAt: in.Now})
-		got := tracker.NotePlanned(in.Zoning.Places[0], slices.Values(changesOf(in, changes)), in.Snapshot, in.Now)
-		if isStored := len(tracker.Revertible().Published) > 0; got != want || isStored != want {
-			t.Errorf("%s: got %t and %t, want %t", changes, got, isStored, want)
+		in := zoneWith(t, "txt", "A")
+		if got := changesOf(in, changes)[0].IsNewRecord(in.Snapshot); got != want {
+			t.Errorf("%s: got %t, want %t", changes, got, want)
 		}
 	}
 }
@@ -186,10 +184,10 @@ func TestWhichRecordsThisClusterHasCreated(t *testing.T) {
 	} {
 		tracker, restarted, in := NewTracker(), NewTracker(), zoneWith(t, "txt", "")
 		for changes := range strings.SplitSeq(history, ", ") {
-			tracker.NoteChanges(slices.Values(changesOf(in, changes)))
+			tracker.NoteChanges(slices.Values(changesOf(in, changes)), time.Now())
 		}
 		restarted.RestoreCreated(tracker.Created())
-		restarted.NoteChanges(slices.Values(changesOf(in, "=A")))
+		restarted.NoteChanges(slices.Values(changesOf(in, "=A")), time.Now())
 		var types []string
 		for _, key := range restarted.Created() {
 			types = append(types, key.Type)
@@ -244,7 +242,7 @@ func TestTheHistoryOfARecordShowsItsAuthor(t *testing.T) {
 				candidates[0].SetFinding(finding('x'))
 				tracker.ReviewUnrequested(in, candidates)
 			default:
-				tracker.NoteChanges(slices.Values(changesOf(in, step)))
+				tracker.NoteChanges(slices.Values(changesOf(in, step)), time.Now())
 			}
 		}
 		err := tracker.CheckOrigin(changesOf(in, "-A")[0], in.Registry, func() bool { return false })

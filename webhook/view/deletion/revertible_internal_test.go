@@ -19,8 +19,8 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 		for i := range count {
 			records = append(records, Key{Name: fmt.Sprint(i)})
 		}
-		tracker.revertible.add("public", zone, records)
-		tracker.revertible.add("public", zone, []Key{{Name: "one more"}})
+		tracker.NotePublished("public", zone, Edit{ChangedAt: now}, records)
+		tracker.NotePublished("public", zone, Edit{ChangedAt: now}, []Key{{Name: "one more"}})
 	}
 
 	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0} // "large" exceeds maxHashes
@@ -40,5 +40,21 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 	tracker.NoteConfiguration("second", now.Add(revertTime+time.Second))
 	if after := len(tracker.Revertible().Published); before != 3 || after != 0 {
 		t.Errorf("%d publications last until the end of revertTime, and %d longer; want 3 and 0", before, after)
+	}
+}
+
+func TestTheNewestYoungRecordsFitIntoALease(t *testing.T) {
+	first, next := NewTracker(), NewTracker()
+	key := func(i int) Key { return Key{View: "public", Name: host(i)} }
+	for i := range 100_000 {
+		first.young.add(key(i), second(i))
+	}
+	now := second(100_000)
+	if text, err := json.Marshal(first.Young(now)); err != nil || len(text) > 28<<10 {
+		t.Errorf("the state has %d bytes; error: %v", len(text), err)
+	}
+	next.RestoreYoung(first.Young(now))
+	if next.young.has(key(0), now) || !next.young.has(key(99_999), now) {
+		t.Error("the oldest record is young, or the newest one is not")
 	}
 }

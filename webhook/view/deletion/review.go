@@ -44,7 +44,7 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 }
 
 // blockSuspicious blocks the deletions in a zone that look like a mistake: those that follow from a suspicious edit of the configuration,
-// and those that exceed the limit. With a limit of 1, or in a local view, nothing is blocked.
+// and those that exceed the limit. A local view blocks nothing, and a limit of 1 only what the user has not excluded.
 func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 	r.markReverted(candidates, zone)
 	for _, d := range candidates {
@@ -59,16 +59,17 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 		}
 	}
 	content := r.Snapshot.ContentOf(zone)
-	if r.Limit.Share >= 1 || content == nil || zone.View.Local {
+	if content == nil || zone.View.Local || r.EmptiesZones() {
 		return
 	}
 	for _, d := range candidates {
-		d.isLoss = d.isLimited() && d.finding.Cause != retention.ObjectIncomplete
-		if d.isLimited() && d.finding.Suspicion != "" {
-			d.blockBy(r.Limit.Share, r.Now, time.Time{}) // an edit does not make further objects disappear
+		if d.isLimited() && d.finding.Suspicion != "" && (r.Limit.Share < 1 || d.finding.Ground == retention.Presumed) {
+			d.blockBy(min(r.Limit.Share, maxBlockedShare), r.Now, time.Time{}) // an edit does not make further objects disappear
 		}
 	}
-	r.applyLimit(candidates, content)
+	if r.Limit.Share < 1 {
+		r.applyLimit(candidates, content)
+	}
 }
 
 // storeResults updates the Tracker. A complete review replaces the earlier results, and any other review adds to them.
@@ -94,9 +95,8 @@ func (r *review) store(candidate *Candidate) {
 		state := r.states.add(candidate.Key)
 		state.ground, state.changed = ground, candidate.groundSince
 	}
-	isEarliest := r.nextDue.IsZero() || candidate.deleteAt.Before(r.nextDue)
-	if r.verdict(candidate).Action == Wait && isEarliest {
-		r.nextDue = candidate.deleteAt
+	if v := r.verdict(candidate); v.Action == Wait && (r.nextDue.IsZero() || v.Until.Before(r.nextDue)) {
+		r.nextDue = v.Until
 	}
 }
 
@@ -137,4 +137,7 @@ func (r *review) setDelay(candidate *Candidate) {
 		candidate.deleteAt = membership.Since.Add(settlingTime + wait)
 	}
 	candidate.deleteAt = later(candidate.deleteAt, candidate.finding.AwaitedUntil)
+	if candidate.finding.IsObjectDeleted && r.young.has(candidate.Key, candidate.since) {
+		candidate.crowdedUntil = candidate.since.Add(r.KeepAddresses)
+	}
 }

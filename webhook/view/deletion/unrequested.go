@@ -33,7 +33,6 @@ func (t *Tracker) Unrequested(in Input, requested []Key, began time.Time) ([]*Ca
 	r := &review{Tracker: t, Input: in}
 	r.noteRequested(requested, began)
 	maps.DeleteFunc(t.removedAt, func(_ Key, at time.Time) bool { return in.Now.Sub(at) > returnTime })
-	t.forgetLosses(in.Now)
 	return r.unrequested()
 }
 
@@ -60,7 +59,7 @@ func (r *review) respond(c *Candidate) Reviewed {
 	}
 
 	isBlocked := out.Action == Block // a Refusal reports all blocked deletions together
-	isKeptForLong := isKept && !out.IsRecent() && !isBlocked
+	isKeptForLong := isKept && !out.IsRecent() && !isBlocked && !out.IsCrowded
 	out.Announce = isKeptForLong || out.IsLeftOver() // a left-over record exists although the rules do not allow it
 	if out.Announce && !c.announced && !isBlocked {
 		out.First = true
@@ -73,7 +72,7 @@ func (r *review) respond(c *Candidate) Reviewed {
 // is over, too, the deletion counts as offered, and offerOrKeep stores since when.
 func (r *review) offerOrKeep(c *Candidate, v Verdict) (isKept bool) {
 	// Until external-dns has requested any deletion, blocked records are left out, to find out whether its --policy allows deletions.
-	testsPolicy := v.isReportedAsBlocked() && !r.sawDeletion
+	testsPolicy := v.isReportedAsBlocked() && !r.sawDeletion && v.Ground != retention.Presumed
 	testsPolicyAfterDelay := testsPolicy && !v.IsDelayed()
 	if v.Action == Delete || testsPolicyAfterDelay {
 		if c.offeredAt.IsZero() {

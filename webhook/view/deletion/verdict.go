@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -30,6 +31,7 @@ type Verdict struct {
 	Types        []string  // of the RRsets
 	IsReplaced   bool      // the name has, or is to get, another record in its place
 	IsAttempted  bool      // external-dns has requested the deletion
+	IsCrowded    bool      // the name is short-lived, and waits longer, because too many have lost their objects at once
 	IsIgnored    bool      // external-dns could have deleted the record, and has not tried to
 
 	// GroundSince is a time after which the record has had no other Ground, and was not requested.
@@ -68,6 +70,9 @@ func (v Verdict) Explanation() string {
 		return v.Reason + keptByLimit + adviceFor(v.Finding)
 	case v.Action == Keep:
 		return v.Reason
+	case v.Action == Wait && v.IsCrowded:
+		return fmt.Sprintf("%s. Many new names have lost their objects at once, so it is only deleted at %s, or after `spokedns confirm`",
+			v.Reason, zones.Stamp(v.Until))
 	case v.Action == Wait && v.mayBeIgnored:
 		return fmt.Sprintf("%s. If that does not change, it is deleted at %s, provided that external-dns has --policy=sync",
 			v.Reason, zones.Stamp(v.Until))
@@ -120,8 +125,10 @@ type pendingDeletion struct {
 	deleteAt    time.Time // when the delay ends; zero: the record is kept until the cause changes
 	newZone     string    // a message if the delay is longer, because the zone has just joined its view
 	groundSince int64     // see Verdict.GroundSince; in Unix nanoseconds
-	isLoss      bool      // once the record is deleted, it is among the losses
-	blocking              // zero unless a block has the record
+	// crowdedUntil is only set for a short-lived name. If the limit blocks it, it waits until then, and needs no confirmation.
+	crowdedUntil time.Time
+	counted      limit.Deletion // what the limit has last seen of it
+	blocking                    // zero unless a block has the record
 	progress
 }
 
@@ -139,7 +146,19 @@ func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
 }
 
 // mayBeBlocked returns Verdict.MayBeBlocked.
-func (d *pendingDeletion) mayBeBlocked() bool { return d.isLoss && !d.finding.MustGo() }
+func (d *pendingDeletion) mayBeBlocked() bool {
+	return d.counted.IsLimited && d.counted.Kind != limit.Incomplete && d.counted.Kind != limit.Excluded
+}
+
+// isLimited reports whether a deletion counts towards the limit, and can be blocked by it.
+func (d *pendingDeletion) isLimited() bool {
+	delayEnds := !d.deleteAt.IsZero() // otherwise the record is kept anyway
+	zoneHasJustJoined := d.newZone != ""
+	return delayEnds && !d.isReplaced && !d.isIntended && !zoneHasJustJoined
+}
+
+// isFilteredOut reports whether the object of the record exists, but external-dns does not report it.
+func (d *pendingDeletion) isFilteredOut() bool { return d.finding.Cause == retention.NotSelected }
 
 // markIntended lifts a block, and prevents another one.
 func (d *pendingDeletion) markIntended() {
@@ -166,11 +185,14 @@ func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
 	v.IsAttempted = d.attempted
 	v.Reason = cmp.Or(d.newZone, v.Reason)
 	v.IsIgnored = !d.ignoredAt().IsZero() && !now.Before(d.ignoredAt())
+	if v.IsCrowded = d.blockedShare > 0 && !d.crowdedUntil.IsZero(); v.IsCrowded {
+		v.Until = later(v.Until, d.crowdedUntil)
+	}
 	switch {
 	case v.IsIgnored: // the limit does not matter to an external-dns that never deletes
 	case d.deleteAt.IsZero():
 		v.Action = Keep
-	case d.blockedShare > 0:
+	case d.blockedShare > 0 && !v.IsCrowded:
 		v.Action = Block
 	case v.IsDelayed():
 		v.Action = Wait

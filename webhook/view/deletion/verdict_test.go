@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/limit"
 )
 
 func TestDelaysWithTheRailsTurnedOff(t *testing.T) {
@@ -20,7 +21,7 @@ func TestDelaysWithTheRailsTurnedOff(t *testing.T) {
 		{1, time.Hour, 5 * time.Minute, false},
 		{1, 0, 0, true},
 	} {
-		s := Settings{Limit: Limit{Share: c.share}, DeleteAfter: c.deleteAfter}
+		s := Settings{Limit: limit.Limit{Share: c.share}, DeleteAfter: c.deleteAfter}
 		filtered, _ := s.delay(retention.NotSelected)
 		if _, deletesHeld := s.delay(retention.Held); filtered != c.filtered || deletesHeld != c.deletesHeld {
 			t.Errorf("%+v: filtered records wait for %v, want %v; held ones are deleted: %t", s, filtered, c.filtered, deletesHeld)

@@ -24,7 +24,7 @@ type Entry struct {
 	Unit        string
 	Owner       string // the owner label, if there is one
 	Object      string // the resource label of a deleted record, if there is one: the object for which it was published
-	Namespace   string // the namespace of the object that requests the record; only set with names.exclusive
+	Requester   string // the resource label of a new record
 	TakenOver   bool   // external-dns took ownership of the record after another program had created it
 	IsOwnership bool   // the RRset is an ownership record, or a TXT record of package share
 	Removed     bool   // external-dns requests to delete the RRset; New may be set, too
@@ -130,6 +130,7 @@ func (x *Entry) Hash(seed maphash.Seed) uint64 {
 func (x *Entry) ForReview() deletion.Change {
 	return deletion.Change{
 		ViewZone: x.View.In(x.Zone), Key: x.Key, Old: x.Old, New: x.New, Owner: x.Owner, Object: x.Object, TakenOver: x.TakenOver,
+		Requester: x.Requester,
 	}
 }
 

@@ -101,14 +101,16 @@ func (r *Records) isAlias(v *View, k backend.Key) bool {
 	return set != nil && k.Type == endpoint.RecordTypeA && set.Attrs["alias"] == "true"
 }
 
-// OwnedBy counts the records of an owner in a zone by the namespaces of their objects. If the zone has no ownership records of that owner,
+// OwnedBy counts some records of an owner in a zone by the namespaces of their objects. If the zone has no ownership records of that owner,
 // because external-dns uses another registry or encryption, it counts the requested records instead, and byNamespace is nil.
-func (r *Records) OwnedBy(content *Content, owner string, requested func(*backend.RRset) bool) (byNamespace map[string]int, total int) {
+func (r *Records) OwnedBy(
+	content *Content, owner string, requested, counts func(*backend.RRset) bool,
+) (byNamespace map[string]int, total int) {
 	byNamespace = map[string]int{}
 	requestedCount := 0
 	for i := range content.RRsets {
 		set := &content.RRsets[i]
-		if isOwnershipRecord(set) {
+		if isOwnershipRecord(set) || !counts(set) {
 			continue
 		}
 		record := r.ownershipRecord(content.View, set.Key)

@@ -196,7 +196,8 @@ func TestTheRecordsOfAnOwner(t *testing.T) {
 	}
 	snapshot := newSite(ownership.Config{}).list(t, zone)
 	for owner, want := range map[string]string{"me": "map[shop:1] 1", "nobody": "map[] 3", "": "map[] 3"} {
-		byNamespace, total := snapshot.OwnedBy(&snapshot.Contents[0], owner, func(r *backend.RRset) bool { return r.Type == "A" })
+		isRequested := func(r *backend.RRset) bool { return r.Type == "A" }
+		byNamespace, total := snapshot.OwnedBy(&snapshot.Contents[0], owner, isRequested, func(*backend.RRset) bool { return true })
 		expect(t, owner, want, byNamespace, total)
 	}
 }

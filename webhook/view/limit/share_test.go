@@ -1,4 +1,4 @@
-package deletion
+package limit
 
 import (
 	"slices"
