@@ -63,7 +63,7 @@ func (rv *review) isOnlyExcludedByDefault(found retention.Finding) bool {
 func (rv *review) typoBehind(found retention.Finding) string {
 	r, name := rv.host.run, rv.host.name
 	isByRule := found.Ground == retention.Dropped || found.Ground == retention.NoAddress
-	if r.facts.Claims == nil || !isByRule && found.Cause != retention.NotSelected || found.Drops.IsByAnnotation() {
+	if r.facts.Claims == nil || rv.record.WasWanted || !isByRule && found.Cause != retention.NotSelected || found.Drops.IsByAnnotation() {
 		return ""
 	}
 	c := r.facts.Claims.ByRef(found.Object)

@@ -109,7 +109,7 @@ func TestShortLivedNamesNeedNoPerson(t *testing.T) {
 			if isConfirmed {
 				s.confirm(s.listed(status.Delayed, "ci"))
 			} else {
-				runSpokes(time.Hour, s)
+				runSpokes(time.Hour+5*time.Minute, s)
 			}
 			s.expect("ci11", noAddress, noAddress)
 			s.expectProblems()
@@ -181,8 +181,9 @@ func TestOurOwnJudgementDelaysNoOtherDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withLimit(t, publishingClasses("public", "future"))
 		s.request(ingressesOf("a", 2)...)
-		s.request("a internal a0 10.1.0.1", "a public a1 10.1.0.1")
+		s.request("a internal a0 10.1.0.1", "a publik a1 10.1.0.1") // the rule has worked, so it is not misspelled
 		s.expect("a0", noAddress, "10.1.0.1")
+		s.expect("a1", noAddress, "10.1.0.1")
 
 		for _, isDefault := range []bool{false, true} {
 			s.edit = func(c *setup) {

@@ -23,6 +23,9 @@ type Record struct {
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object
 
+	// WasWanted means that the current rules have published the record, so they are not misspelled.
+	WasWanted bool
+
 	// IsObjectReported means that external-dns reports Object, for any name.
 	IsObjectReported bool
 

@@ -42,7 +42,8 @@ func (d *Candidate) Label() string { return d.object }
 func (t *Tracker) newCandidate(key Key, at zones.ViewZone, owner, object string) *Candidate {
 	d := &Candidate{Key: key, viewZone: at, pendingDeletion: pendingDeletion{owner: owner, object: object}}
 	d.Record = retention.NewRecord(key.View, key.Name, key.Type, key.SetID, nil, object, owner != "")
-	d.Record.RequestedAt = time.Unix(0, t.states.get(key).began)
+	state := t.states.get(key)
+	d.Record.RequestedAt, d.Record.WasWanted = time.Unix(0, state.began), state.wanted > t.editedAfter
 	return d
 }
 

@@ -26,12 +26,13 @@ import (
 type Tracker struct {
 	mu sync.RWMutex
 
-	states     recordStates
-	adjusts    uint32            // how many times external-dns has called Adjust, from 1
-	lastBegan  time.Time         // when the last Adjust began; zero before the first one
-	readZones  map[zoneKey]bool  // the zones that the webhook has read since its start
-	deletedFor map[Key]string    // the object of each record that external-dns requested and later deleted; a backup may restore the record
-	removedAt  map[Key]time.Time // when a record of unknown origin was deleted because the rules exclude it, or was last seen back
+	states      recordStates
+	adjusts     uint32            // how many times external-dns has called Adjust, from 1
+	editedAfter uint32            // the last Adjust with another configuration
+	lastBegan   time.Time         // when the last Adjust began; zero before the first one
+	readZones   map[zoneKey]bool  // the zones that the webhook has read since its start
+	deletedFor  map[Key]string    // the object of each record that external-dns requested and later deleted; a backup may restore the record
+	removedAt   map[Key]time.Time // when a record of unknown origin was deleted because the rules exclude it, or was last seen back
 
 	pending       map[Key]pendingDeletion // the records that are not requested, until they are deleted or requested again
 	nextDue       time.Time               // when the delay of a record ends next

@@ -40,6 +40,7 @@ type recordState struct {
 	ground     retention.Ground        // the last one that a complete review has found; Undecided while the record is requested
 	written    [maxTypesInGroup]uint16 // the valuesHash of what this process has last written to each RRset; 0 if it has written nothing
 	adjust     uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
+	wanted     uint32                  // like adjust, but a hold does not count
 	began      int64                   // when that Adjust began, in Unix nanoseconds
 	changed    int64                   // when the record was last requested or changed its ground, in Unix nanoseconds; 0: not in this process
 }

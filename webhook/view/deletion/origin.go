@@ -137,7 +137,7 @@ func (r *review) noteRequested(requested []Key, began time.Time) {
 		// A hold is no request. In particular, the confirmation of an edit applies to the deletion that follows its hold.
 		name := Key{View: key.View, Name: key.Name}
 		if staysHeldByEdit := r.HeldByEdit[name] && state.ground == retention.Undecided; !staysHeldByEdit && !r.Undecided[name] {
-			state.changed, state.ground = r.Now.UnixNano(), retention.Undecided
+			state.changed, state.ground, state.wanted = r.Now.UnixNano(), retention.Undecided, r.adjusts
 		}
 	}
 }

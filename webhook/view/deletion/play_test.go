@@ -131,7 +131,7 @@ func playIn(t *testing.T, in Input, history string) *site {
 				}
 			}
 		case "publish-first":
-			s.NotePublished("public", s.zone.Zone, Edit{ChangedAt: s.in.Now}, []Key{{Name: host(0)}})
+			s.NotePublished("public", s.zone.Zone, Edit{ChangedAt: s.in.Now, Previous: "a"}, []Key{{Name: host(0)}})
 		default:
 			at, err := strconv.Atoi(verb)
 			if err != nil {

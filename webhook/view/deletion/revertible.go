@@ -43,7 +43,7 @@ func (t *Tracker) NoteConfiguration(id string, now time.Time) {
 	defer t.mu.Unlock()
 	r := &t.revertible
 	if r.Configuration != "" && r.Configuration != id {
-		r.ChangedAt = now
+		r.ChangedAt, t.editedAfter = now, t.adjusts
 	}
 	r.Configuration = id
 	r.Published = slices.DeleteFunc(r.Published, func(p Publication) bool { return now.Sub(p.ChangedAt) > revertTime })
