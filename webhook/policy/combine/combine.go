@@ -68,6 +68,8 @@ type Checks interface {
 	Health(target, address string, ttl time.Duration) (health.State, error)
 	// Responds returns Up if an address has passed its last check, Down if it has failed enough of them, and otherwise Unknown.
 	Responds(target, address string) (health.State, error)
+	// Settings returns a text that changes with what the check of a target tests, or "" if it does not run.
+	Settings(target string) string
 }
 
 // Input is what is known now.
@@ -87,6 +89,7 @@ type remembered struct {
 	HadPrefix    bool            `json:"hadPrefix,omitempty"`    // the member of HostPart has had an IPv6 address
 	Passing      []string        `json:"passing,omitempty"`      // the addresses that the check has let through
 	HasPassed    [2]bool         `json:"hasPassed,omitzero"`     // the check has ever passed, by family
+	Check        string          `json:"check,omitempty"`        // the Checks.Settings with which it has
 	Health       *health.Tracker `json:"health,omitempty"`       // nil until the target has worked or failed
 	Chosen       []string        `json:"chosen,omitempty"`       // the members in use
 	Began        time.Time       `json:"began,omitzero"`         // when the choice began, or got a new member
@@ -243,6 +246,12 @@ func (n *Node) works() bool { return n.state == health.Up || n.state == health.R
 // check removes the addresses that fail their check beside others. If all of a family fail, the target is down. That needs a check that
 // has passed before, because it may be wrong.
 func (n *Node) check(checks Checks) {
+	if settings := checks.Settings(n.name); settings != "" {
+		if n.memory.Check != "" && n.memory.Check != settings {
+			n.memory.HasPassed = [2]bool{}
+		}
+		n.memory.Check = settings
+	}
 	state, why := health.Unknown, "it has not passed its health check"
 	passedBefore := ValueOf(n.memory.Passing)
 	for i := range n.value.Families {

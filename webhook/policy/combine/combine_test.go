@@ -22,6 +22,7 @@ type site struct {
 	readings map[string]combine.Reading
 	lookups  map[string]combine.Lookup
 	responds map[string]health.State
+	check    string // its settings
 	now      time.Time
 	stored   []byte
 	node     *combine.Node // of the target t
@@ -55,6 +56,8 @@ func (s *site) Responds(_, address string) (health.State, error) {
 	return s.responds[address], errors.New("refused")
 }
 
+func (s *site) Settings(string) string { return "port " + s.check }
+
 // step applies events such as "fiber=203.0.113.1,2001:db8::1", "fiber=down", "fiber=?", "203.0.113.1=fails" or "5m". Then it decides,
 // with a memory that has been stored.
 func (s *site) step(t rapid.TB, events string) {
@@ -64,6 +67,8 @@ func (s *site) step(t rapid.TB, events string) {
 		switch r := s.readings[name]; {
 		case err == nil:
 			s.now = s.now.Add(delay)
+		case name == "port":
+			s.check = value
 		case value == "passes" || value == "fails":
 			s.responds[name] = map[string]health.State{"passes": health.Up, "fails": health.Down}[value]
 		case value == "down":
@@ -148,6 +153,10 @@ func TestHistories(t *testing.T) {
 		}},
 		"a check that has never passed": {target: policy.Target{First: []string{"checked", "lte"}}, steps: []string{
 			"checked=" + fiber + " lte=" + lte + " lte=down " + fiber + "=fails → " + fiber,
+		}},
+		"an edited check that has never passed": {target: policy.Target{First: []string{"checked", "lte"}}, steps: []string{
+			"checked=" + fiber + " lte=" + lte + " " + fiber + "=passes → " + fiber, "port=433 " + fiber + "=fails → " + fiber,
+			"1h → " + fiber, fiber + "=passes → " + fiber, fiber + "=fails → " + lte,
 		}},
 		"a check of several addresses": {target: policy.Target{First: []string{"checked", "lte"}}, steps: []string{
 			both + " checked=192.0.2.1,192.0.2.2 192.0.2.1=passes 192.0.2.2=passes → 192.0.2.1 192.0.2.2", "192.0.2.1=fails → 192.0.2.2",

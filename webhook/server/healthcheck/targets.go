@@ -18,6 +18,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // Targets checks the addresses of all targets with a health check. It keeps the state of an address across reloads and restarts. It is safe
@@ -40,6 +41,7 @@ type State map[string]map[netip.Addr]health.Tracker
 // checkedTarget is a target with a health check.
 type checkedTarget struct {
 	policy.Target
+	settings  string // identifies what the check tests
 	addresses []netip.Addr
 	probe     probe
 	group     health.Group
@@ -98,6 +100,7 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 // newTarget returns a target whose checks do not run yet. The caller must hold mu.
 func (t *Targets) newTarget(name string, settings policy.Target) (*checkedTarget, error) {
 	target := &checkedTarget{Target: settings, warned: map[netip.Addr]bool{}}
+	target.settings = stored.Fingerprint(settings.Check.TCP, settings.Check.HTTPS)
 	var err error
 	if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
 		return nil, fmt.Errorf("targets.%s.check: %w", name, err)
@@ -141,8 +144,17 @@ func (t *Targets) newGroup(name string, target *checkedTarget) health.Group {
 		}
 		return group
 	}
-	sameCheck := previous.Check.TCP == target.Check.TCP && previous.Check.HTTPS == target.Check.HTTPS
-	return previous.group.Reconfigured(target.addresses, target.Check.Failures, sameCheck)
+	return previous.group.Reconfigured(target.addresses, target.Check.Failures, previous.settings == target.settings)
+}
+
+// Settings implements combine.Checks.
+func (t *Targets) Settings(name string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if target := t.byName[name]; target != nil {
+		return target.settings
+	}
+	return ""
 }
 
 // State returns the current state.
