@@ -57,3 +57,23 @@ func TestDeletionLimit(t *testing.T) {
 	s.awaitDeleted(zone)
 	s.awaitAnswer(last, "A", []string{"192.0.2.1"}, a)
 }
+
+// The namespace of a small zone is deleted. Its record is gone before the DNSZone is deleted, and returns.
+func TestASmallZoneOutlivesItsNamespace(t *testing.T) {
+	s := newFixture(t)
+	a := s.primary("a")
+	const team = "smallzone-team"
+	s.must(namespace(s.ctx, team))
+	change(s, s.serverNamed("a"), func(o *v1alpha1.DNSServer) { o.Spec.AllowedNamespaces = []string{team} })
+	zone, record := s.dnszone("zone", s.zone), s.dnsrecord("www", "zone", "A", "192.0.2.1")
+	zone.Namespace, record.Namespace, zone.Labels = team, team, map[string]string{"app.kubernetes.io/managed-by": "Helm"}
+	s.create(zone, record)
+	s.awaitCondition(record, v1alpha1.Ready, "True Answered")
+
+	s.delete(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: team}})
+	s.delete(record) // as the controller of namespaces would
+	s.awaitAnswer("www."+s.zone, "A", nil, a)
+	s.delete(zone)
+	s.awaitDeleted(zone)
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
+}

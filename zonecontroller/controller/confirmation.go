@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -18,6 +19,9 @@ import (
 
 // decideDeletion handles a deleted DNSZone that has not ended.
 func (r *reconciliation) decideDeletion(ctx context.Context) (result, error) {
+	if err := r.noteEnding(ctx); err != nil {
+		return result{}, err
+	}
 	policy, err := r.harmlessPolicy(ctx)
 	if err != nil {
 		return result{}, err
@@ -47,7 +51,7 @@ func (r *reconciliation) harmlessPolicy(ctx context.Context) (v1alpha1.DeletionP
 		return v1alpha1.Delete, err
 	}
 	if r.blocksNamespace(ctx) {
-		r.Log.Warn("the zone stays on its servers, because its namespace was deleted with many DNSRecords", "zone", r.state.key)
+		r.Log.Warn("the zone stays on its servers, because its namespace was deleted with its DNSRecords", "zone", r.state.key)
 		r.Metrics.orphans.Inc()
 		return v1alpha1.Retain, nil
 	}
@@ -74,18 +78,25 @@ func (r *reconciliation) serversWithZone(ctx context.Context) (servers []*zoneSe
 	return servers
 }
 
-// isContinued reports whether another DNSZone requests the zone on one of its primaries, with the names of the DNSRecords that are left.
+// isContinued reports whether another DNSZone requests the zone on one of its primaries, with the names of the DNSRecords that are left
+// or recalled.
 func (r *reconciliation) isContinued(ctx context.Context, servers []*zoneServer) (bool, error) {
 	for _, s := range servers {
 		next, err := r.successor(ctx, s.object)
 		if err != nil {
 			return false, err
 		}
+		if next == nil || s.role != v1alpha1.Primary {
+			continue
+		}
 		losesName := func(record v1alpha1.DNSRecord) bool {
 			set, isPublished := r.state.owners.versions[keyOf(&record)]
 			return isPublished && !next.requested.has(set.Key)
 		}
-		if next != nil && s.role == v1alpha1.Primary && !slices.ContainsFunc(r.records, losesName) && !r.state.owners.losesManyTo(next) {
+		losesRecalled := slices.ContainsFunc(slices.Collect(maps.Values(r.recalled)), func(set backend.RRset) bool {
+			return !next.requested.has(set.Key)
+		})
+		if !slices.ContainsFunc(r.records, losesName) && !losesRecalled && !r.state.owners.losesManyTo(next) {
 			return true, nil
 		}
 	}

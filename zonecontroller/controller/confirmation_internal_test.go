@@ -79,7 +79,11 @@ func TestAPrunedZoneNeedsNoConfirmationIfNoNameIsLost(t *testing.T) {
 		then func(*fixture, []*fakeServer)
 		want string
 	}{
-		"it becomes empty": {func(w *fixture, _ []*fakeServer) { w.delete(www()) }, zoneAbsent},
+		"it becomes empty": {func(w *fixture, _ []*fakeServer) {
+			w.create(zoneObject("other", "example.com"))
+			change(w, www(), func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "other" })
+			time.Sleep(settled)
+		}, zoneAbsent},
 		"it is renamed": {func(w *fixture, _ []*fakeServer) {
 			w.create(prunableZone("renamed"))
 			time.Sleep(settled)

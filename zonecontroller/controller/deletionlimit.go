@@ -105,10 +105,10 @@ func (o *ownership) losesManyTo(next *successor) bool {
 	return limit.Exceeds(len(lost), len(published)) || slices.ContainsFunc(lost, isHeld)
 }
 
-// blocksNamespace reports whether blocked records would keep a deleted namespace from going. The controller cannot read namespaces, but
-// the API server tells it when it refuses an Event there.
+// blocksNamespace reports whether blocked or recalled records would keep a deleted namespace from going. The controller cannot read
+// namespaces, but the API server tells it when it refuses an Event there.
 func (r *reconciliation) blocksNamespace(ctx context.Context) bool {
-	if r.state.owners.limit.ID == "" {
+	if r.state.owners.limit.ID == "" && len(r.recalled) == 0 {
 		return false
 	}
 	event := &unstructured.Unstructured{}

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 	"github.com/spokedns/spokedns/zonecontroller/internal/limit"
+	"github.com/spokedns/spokedns/zonecontroller/internal/recall"
 )
 
 // awaitRecords is how long the records of missing DNSRecords are kept after the last of the others has arrived.
@@ -34,6 +35,9 @@ type ownership struct {
 
 	limit limit.State // the recent losses, and the RRsets whose deletion is blocked
 
+	deletions        recall.State // the DNSRecords that were deleted recently
+	hasSeenDeletions bool         // this process has compared the versions with the DNSRecords
+
 	unsavedMarks map[backend.Key]bool // marks of copies that the ledger has not accepted yet
 
 	formerVersions []string // digests of RRsets that we have deleted or replaced, the oldest first
@@ -44,7 +48,7 @@ func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, recor
 	o := &ownership{
 		ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now,
 		unsavedMarks: map[backend.Key]bool{}, formerVersions: c.Zone().FormerVersions, limit: limit.State{Block: c.Zone().Block},
-		tenures: c.Zone().Tenures,
+		tenures: c.Zone().Tenures, deletions: c.Zone().Deletions,
 	}
 	saved := c.Zone()
 	if saved.UID == zone {
@@ -138,11 +142,16 @@ func (o *ownership) notePublished(p *plan, primaries []*primary) {
 			delete(o.missing, id)
 		}
 	}
+	arrived := checkpoint.Records{}
 	for id, part := range p.parts {
 		if p.withheld[part.Key] == nil && !slices.ContainsFunc(primaries, func(s *primary) bool { return s.failed[part.Key] != nil }) {
+			if o.versions[id].Key != part.Key {
+				arrived[id] = part
+			}
 			o.versions[id] = part
 		}
 	}
+	o.deletions = o.deletions.Without(arrived)
 }
 
 // history returns the published versions, for the decision which DNSRecords the zone gets.
@@ -153,7 +162,7 @@ func (o *ownership) history(kept keptRecords) content.History {
 // save stores the ownership together with the other facts about the zone in next, whose UID is that of the current DNSZone.
 func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
 	next.Ledger, next.FormerVersions, next.Block = o.saved().Ledger, o.formerVersions, o.limit.Block
-	next.Tenures = checkpoint.Fitting(o.tenures)
+	next.Tenures, next.Deletions = checkpoint.Fitting(o.tenures), checkpoint.FittingDeletions(o.deletions)
 	if len(o.missing) > 0 { // the former UID makes the next process wait, too
 		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
 		next.UID, next.RenamedTo = o.saved().UID, o.saved().RenamedTo

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
 // reconciliation is one reconciliation of a zone, with the objects and the stored state. Results of single steps are
@@ -35,6 +36,9 @@ type reconciliation struct {
 	foreign       *foreignRecords
 	unconfirmed   []readiness // the problem of a deleted DNSZone whose zone stays
 	isKeyTrial    bool        // the zone is created to find out whether a primary still has its DNSSEC keys
+
+	ended    time.Time          // when the DNSZone was deleted, if it is the zone's last one
+	recalled checkpoint.Records // the versions of the DNSRecords that were deleted together with it
 }
 
 // task contains the fields that all steps need.

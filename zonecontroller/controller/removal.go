@@ -43,6 +43,9 @@ type leavingServer struct {
 // remove removes a zone that is being deleted from all servers, and then its finalizer.
 func (r *reconciliation) remove(ctx context.Context) (result, error) {
 	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain {
+		if mustWait, err := r.returnRecalled(ctx); mustWait || err != nil {
+			return result{incomplete: true}, err
+		}
 		if err := r.retain(ctx); err != nil {
 			return result{}, err
 		}

@@ -22,7 +22,7 @@ import (
 // keptRecords are the DNSRecords whose published versions are kept although they are not in the zone.
 type keptRecords struct {
 	held    map[types.NamespacedName]bool // they have left it by mistake, see holdRecords
-	absent  map[types.NamespacedName]bool // they are missing, their deletion is blocked, or they are still in the parent zone
+	absent  map[types.NamespacedName]bool // they are missing, their deletion is blocked or recalled, or they are still in the parent zone
 	deleted checkpoint.Records            // they have left it, and only stay while their host changes hands
 	// areElsewhere means that some are in another zone, whose events do not cause a reconciliation of this one.
 	areElsewhere bool
@@ -45,6 +45,7 @@ func (r *reconciliation) findDeleted(ctx context.Context) (checkpoint.Records, e
 	owners, present, left := r.state.owners, presentAmong(r.records), checkpoint.Records{}
 	owners.noteArrivals(present, r.now)
 	r.kept.absent = maps.Clone(owners.missing)
+	deleted := checkpoint.Records{}
 	for id, set := range owners.versions {
 		if present[id] && !r.kept.held[id] && !r.allows(id.Namespace) {
 			left[id] = set
@@ -72,10 +73,13 @@ func (r *reconciliation) findDeleted(ctx context.Context) (checkpoint.Records, e
 			r.kept.areElsewhere = true
 		case exists && content.ZoneOf(&record) != noZone:
 			delete(owners.versions, id)
-		default:
+		case exists:
 			left[id] = set
+		default:
+			left[id], deleted[id] = set, set
 		}
 	}
+	r.keepRecalled(left, deleted)
 	return left, nil
 }
 

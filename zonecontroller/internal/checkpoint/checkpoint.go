@@ -26,6 +26,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/limit"
+	"github.com/spokedns/spokedns/zonecontroller/internal/recall"
 	"github.com/spokedns/spokedns/zonecontroller/internal/zonelock"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
 )
@@ -47,6 +48,8 @@ type Zone struct {
 	Block limit.Block `json:"block,omitzero"`
 	// Tenures say who has the hosts that have changed hands, and who may return. They are the result of Fitting.
 	Tenures content.Tenures `json:"tenures,omitempty"`
+	// Deletions are the DNSRecords that were deleted recently. They are the result of FittingDeletions.
+	Deletions recall.State `json:"-"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`

@@ -11,35 +11,55 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/internal/recall"
 )
 
 // The keys of a ConfigMap. The zone is JSON, and only in the first part. The records are lines, whose values are quoted as in Go,
 // because a TXT value can contain any byte:
 //
 //	<namespace>/<object> <name> <type> <TTL> "<value>"…
+//
+// The deletions are such lines after a Unix time, and only in the first part.
 const (
-	zoneKey    = "zone.json"
-	recordsKey = "records"
+	zoneKey      = "zone.json"
+	recordsKey   = "records"
+	deletionsKey = "deletions"
 )
 
 // encode returns the data of a part's ConfigMap.
 func (c *Checkpoint) encode(i int) (map[string]string, error) {
 	lines := make([]string, 0, len(c.parts[i].records))
 	for id, set := range c.parts[i].records {
-		line := fmt.Appendf(nil, "%s %s %s %d", id, set.Name, set.Type, set.TTL/time.Second)
-		for _, value := range set.Values {
-			line = strconv.AppendQuote(append(line, ' '), value)
-		}
-		lines = append(lines, string(line)+"\n")
+		lines = append(lines, formatRecord(id, set))
 	}
 	slices.Sort(lines)
 	data := map[string]string{recordsKey: strings.Join(lines, "")}
 	if i > 0 {
 		return data, nil
 	}
+	var deletions []string
+	for id, d := range c.zone.Deletions {
+		deletions = append(deletions, formatDeletion(id, d))
+	}
+	if len(deletions) > 0 {
+		slices.Sort(deletions)
+		data[deletionsKey] = strings.Join(deletions, "")
+	}
 	zone, err := json.Marshal(c.zone)
 	data[zoneKey] = string(zone)
 	return data, err
+}
+
+func formatRecord(id types.NamespacedName, set backend.RRset) string {
+	line := fmt.Appendf(nil, "%s %s %s %d", id, set.Name, set.Type, set.TTL/time.Second)
+	for _, value := range set.Values {
+		line = strconv.AppendQuote(append(line, ' '), value)
+	}
+	return string(line) + "\n"
+}
+
+func formatDeletion(id types.NamespacedName, d recall.Deletion) string {
+	return fmt.Sprintf("%d %s", d.At.Unix(), formatRecord(id, d.Set))
 }
 
 // decode adds the next part from the data of its ConfigMap.
@@ -49,6 +69,7 @@ func (c *Checkpoint) decode(data map[string]string) error {
 		if err := json.Unmarshal([]byte(data[zoneKey]), &c.zone); err != nil {
 			return fmt.Errorf("%s is not what was written: %w; %s", zoneKey, err, remedy)
 		}
+		c.zone.Deletions = parseDeletions(data[deletionsKey])
 	}
 	p := &part{records: Records{}}
 	for line := range strings.Lines(data[recordsKey]) {
@@ -61,6 +82,22 @@ func (c *Checkpoint) decode(data map[string]string) error {
 	}
 	c.parts = append(c.parts, p)
 	return nil
+}
+
+// parseDeletions returns the deletions in a text, or nil. It skips damaged lines, which are no reason to stop updating a zone.
+func parseDeletions(text string) recall.State {
+	all := recall.State{}
+	for line := range strings.Lines(text) {
+		at, record, _ := strings.Cut(strings.TrimSpace(line), " ")
+		seconds, err := strconv.ParseInt(at, 10, 64)
+		if id, set, ok := parseRecord(record); ok && err == nil {
+			all[id] = recall.Deletion{Set: set, At: time.Unix(seconds, 0)}
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return all
 }
 
 func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bool) {
