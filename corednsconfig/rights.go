@@ -90,6 +90,8 @@ type rightsCommand struct {
 	ChartValues   bool     `help:"Print only the permissions to install external-dns, as values of the chart corednsconfig."`
 	Cluster       string   `placeholder:"NAME" default:"cluster" help:"Replaces <cluster.name> and <cluster.namespace> in the DNSForwarding's chart values."`
 
+	Namespaces bool `default:"true" negatable:"" env:"-" help:"Also print the namespaces of external-dns. Omit them for kubectl delete, which would delete all that is in them."`
+
 	AdmissionPolicy bool `default:"true" negatable:"" env:"-" help:"Also print a ValidatingAdmissionPolicy that keeps the account from gaining further permissions through the pods that it creates. It needs Kubernetes 1.30."`
 
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
@@ -110,7 +112,7 @@ func (r rightsCommand) Run(ctx context.Context, s process.Streams) error {
 	account := rbac.Account(r.Namespace, ownName)
 	objects := []any{account}
 	for _, right := range installRights {
-		if right.Namespace != "" && !slices.Contains(r.DNSNamespaces, right.Namespace) {
+		if r.Namespaces && right.Namespace != "" && !slices.Contains(r.DNSNamespaces, right.Namespace) {
 			objects = append(objects, map[string]any{
 				"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": right.Namespace},
 			})

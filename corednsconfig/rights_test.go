@@ -45,8 +45,9 @@ func covers(r rbacv1.PolicyRule, verb, resource string) bool {
 	return slices.Contains(r.Verbs, verb) && slices.Contains(r.Resources, resource)
 }
 
-// TestPlanPermissionsAreReadOnly checks that the permissions for the mode Plan are read-only, also those to install external-dns.
-func TestPlanPermissionsAreReadOnly(t *testing.T) {
+// forwardingFile returns a file with a DNSForwarding that installs external-dns.
+func forwardingFile(t *testing.T) string {
+	t.Helper()
 	forwarding := filepath.Join(t.TempDir(), "forwarding.yaml")
 	const text = `apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSForwarding
@@ -63,6 +64,28 @@ spec:
 	if err := os.WriteFile(forwarding, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return forwarding
+}
+
+// The manual revokes the permissions by deleting what the command prints.
+func TestPermissionsCanBeRevokedWithoutTheirNamespace(t *testing.T) {
+	forwarding := "--forwarding=" + forwardingFile(t)
+	granted, grantErr := runProgram(t, "rights", forwarding)
+	revoked, revokeErr := runProgram(t, "rights", forwarding, "--no-namespaces")
+	if grantErr != nil || revokeErr != nil {
+		t.Fatal(grantErr, revokeErr)
+	}
+	const separator = "---\n"
+	all := strings.Split(granted, separator)
+	want := slices.DeleteFunc(slices.Clone(all), func(object string) bool { return strings.Contains(object, "\nkind: Namespace\n") })
+	if len(want) != len(all)-1 || revoked != strings.Join(want, separator) {
+		t.Errorf("want all but one Namespace of\n%s\ngot\n%s", granted, revoked)
+	}
+}
+
+// TestPlanPermissionsAreReadOnly checks that the permissions for the mode Plan are read-only, also those to install external-dns.
+func TestPlanPermissionsAreReadOnly(t *testing.T) {
+	forwarding := forwardingFile(t)
 	for _, args := range [][]string{{"--mode=Plan"}, {"--mode=Plan", "--load-gate=Off"}, {"--mode=Plan", "--forwarding=" + forwarding}} {
 		rules, secrets := printed(t, args...)
 		if len(rules) == 0 || len(secrets) > 0 || !allowsAny(rules, "get", "secrets") {

@@ -11,6 +11,7 @@ sources: {minItems: 1, uniqueItems: true, items: {type: string, enum: [Local, Ku
 secretsNamespace: {pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$", maxLength: 63}
 joinForwarding: {type: object}
 joinValues: {type: object}
+joinNamespace: {pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$", maxLength: 63}
 joinConfigMap: {maxLength: 253}
 joinCASecret: {maxLength: 253}
 local.dnsNamespaces: {minItems: 1, uniqueItems: true, items: {type: string, enum: [kube-system, openshift-dns]}}

@@ -45,6 +45,10 @@ joinForwarding: {}
 # In the chart spokedns: values that override those of the chart webhook in joining clusters.
 joinValues: {}
 
+# In the chart spokedns: the namespace of external-dns in joining clusters. Nothing else may use it, because corednsconfig can read its
+# Secrets. It cannot change for a cluster that has joined. Default: external-dns.
+joinNamespace: ""
+
 # ConfigMap of the central DNS, for join. Default: RELEASE-central-dns.
 joinConfigMap: ""
 

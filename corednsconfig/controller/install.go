@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -66,7 +67,23 @@ func (c *Controller) desiredInstallOf(fwd *forwarding, cluster fleet.Cluster) de
 		known = evaluatedInstall{c.specifiedInstall(fwd, cluster), maps.Clone(cluster.Labels)}
 		fwd.evaluated[cluster.ID] = known
 	}
-	return known.desiredInstall
+	return known.withoutMove(fwd.clusters[cluster.ID])
+}
+
+// withoutMove refuses another namespace for a cluster that has joined. The move would delete its names first, and corednsconfig usually
+// has no permissions in the other namespace.
+func (d desiredInstall) withoutMove(status *v1alpha1.ClusterStatus) desiredInstall {
+	if d.err != nil || d.wish.Subdomain == "" || status == nil || status.ExternalDNS == nil {
+		return d
+	}
+	installed := status.ExternalDNS
+	if installed.Namespace == d.wish.Namespace || installed.Baseline == v1alpha1.BaselineNew || isUninstalling(installed) {
+		return d
+	}
+	d.err = fmt.Errorf("namespace (joinNamespace in the chart): %q: must be %s, in which the cluster has its external-dns. "+
+		"To move it, deselect the cluster until it has left", d.wish.Namespace, installed.Namespace)
+	d.wish.Namespace, d.digest = installed.Namespace, ""
+	return d
 }
 
 // specifiedInstall returns what spec.externalDNS has for a cluster, even if the cluster is not selected.

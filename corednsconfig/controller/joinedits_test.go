@@ -59,6 +59,8 @@ func isInJoinSample(edit edittest.Edit) bool {
 	return slices.Contains([]string{
 		"values example remove corednsconfig.sources[1]",
 		"values example misspell centralDNS.landscape.nameServers[0]",
+		"values example misspell corednsconfig.joinNamespace",
+		"values example remove corednsconfig.joinNamespace",
 		"values extended misspell corednsconfig.join",
 		"values extended misspell corednsconfig.secretsNamespace",
 		"values extended misspell corednsconfig.joinForwarding.clusterSelector.matchLabels.stage",
@@ -130,6 +132,8 @@ func (w *editedFleet) checkJoinMistakeIsReported(edit edittest.Edit) {
 		w.checkMistakeIsNamed(edit)
 	case field == "corednsconfig.secretsNamespace", strings.HasPrefix(field, "corednsconfig.sources"):
 		text = "secretsNamespace and sources"
+	case field == "corednsconfig.joinNamespace":
+		condition, text = v1alpha1.ExternalDNSInstalled, "must be spokedns-external-dns"
 	case edit.Operation != edittest.Misspell:
 		return
 	case field == "centralDNS.etcd.service.loadBalancerIP", field == "corednsconfig.joinValues.image.repository":

@@ -81,7 +81,7 @@ func TestCorednsconfigCannotGainPermissions(t *testing.T) {
 	if err := s.api.ApplyYAML(t.Context(), string(printed)); err != nil {
 		t.Fatal(err)
 	}
-	const deployment = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: external-dns-webhook, namespace: external-dns},
+	const deployment = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: external-dns-webhook, namespace: spokedns-external-dns},
 spec: {selector: {matchLabels: {a: a}}, template: {metadata: {labels: {a: a}}, spec: {containers: [{name: a, image: a}], volumes: [%s]}}}}`
 	s.expectCreations("spokedns-corednsconfig", append(creationsInKubeSystem(),
 		creation{fmt.Sprintf(deployment, "{name: a, secret: {secretName: etcd-client}}"), ""},

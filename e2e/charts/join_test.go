@@ -42,6 +42,20 @@ func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
 	}
 }
 
+// Many clusters have their own external-dns in the namespace of that name. Landscapes without the value have joined there.
+func TestTheExamplesLeaveTheNamespaceExternalDNSAlone(t *testing.T) {
+	dir := chartDir(t, "spokedns")
+	for _, example := range []string{"landscape-center", "landscape-openmcp"} {
+		if _, install := joinForwarding(render(t, dir, exampleFile(example))); install["namespace"] != "spokedns-external-dns" {
+			t.Errorf("%s: the namespace is %v", example, install["namespace"])
+		}
+	}
+	_, install := joinForwarding(render(t, dir, exampleFile("landscape-center"), "--set", "corednsconfig.joinNamespace=null"))
+	if got, isSet := install["namespace"]; isSet {
+		t.Errorf("without the value, the namespace is %v, want the default of the CRD", got)
+	}
+}
+
 // Only openMCP keeps kubeconfigs in namespaces that are not known in advance.
 func TestOnlyTheExampleForOpenMCPReadsSecretsOfAllNamespaces(t *testing.T) {
 	examples, err := filepath.Glob(exampleFile("*"))

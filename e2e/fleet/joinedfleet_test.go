@@ -18,8 +18,8 @@ import (
 
 // The paths of two objects in a joined cluster.
 const (
-	credentialPath = "/api/v1/namespaces/external-dns/secrets/etcd-client"
-	deploymentPath = "/apis/apps/v1/namespaces/external-dns/deployments/external-dns-webhook"
+	credentialPath = "/api/v1/namespaces/spokedns-external-dns/secrets/etcd-client"
+	deploymentPath = "/apis/apps/v1/namespaces/spokedns-external-dns/deployments/external-dns-webhook"
 )
 
 // fault is what is wrong with a cluster.

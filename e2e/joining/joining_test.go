@@ -70,7 +70,7 @@ func (l landscape) subdomains() []string { return slices.Sorted(maps.Keys(l.memb
 
 // forwarding returns the DNSForwarding of the manual, with a shorter timeout and the members' namespace.
 func (c *center) forwarding() string {
-	return strings.NewReplacer("orphanAfter: 5m", "orphanAfter: 30s", "- join:", "- namespace: "+releaseNamespace+"\n        join:").
+	return strings.NewReplacer("orphanAfter: 5m", "orphanAfter: 30s", "namespace: spokedns-external-dns", "namespace: "+releaseNamespace).
 		Replace(c.Forwarding())
 }
 

@@ -144,7 +144,7 @@ func (l *landscape) close(c *cluster.Cluster) {
 		for _, command := range []string{
 			"get pods --all-namespaces", "get dnsforwardings --output=jsonpath={..status}",
 			"logs --namespace=dns --selector=app.kubernetes.io/name=spokedns-corednsconfig --tail=30",
-			"logs --namespace=external-dns deployment/external-dns-webhook --all-containers --tail=15",
+			"logs --namespace=spokedns-external-dns deployment/external-dns-webhook --all-containers --tail=15",
 		} {
 			l.Log(c.Kubectl(context.WithoutCancel(l.Context()), "", strings.Fields(command)...))
 		}

@@ -51,6 +51,7 @@ Leave
 {{- if not (or $install.values.image.repository (dig "global" "spokednsRegistry" "" $install.values)) -}}
 {{- fail "global.spokednsRegistry: must be the registry from which joining clusters pull the webhook, unless you set corednsconfig.joinValues.image.repository" -}}
 {{- end -}}
+{{- with $.Values.joinNamespace -}}{{- $_ := set $install "namespace" . -}}{{- end -}}
 {{- range include "corednsconfig.pullSecrets" (dict "Values" $install.values) | fromJsonArray -}}
 {{- $_ := set $install "secrets" (append ($install.secrets | default list) (dict "source" .name "target" .name)) -}}
 {{- end -}}

@@ -11,3 +11,4 @@ centralDNS:
 corednsconfig:
   sources: [Kubeconfig]
   join: true
+  joinNamespace: spokedns-external-dns # in each cluster; nothing else may use it

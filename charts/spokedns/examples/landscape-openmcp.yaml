@@ -11,3 +11,4 @@ centralDNS:
 corednsconfig:
   sources: [OpenMCP] # corednsconfig may get Secrets in all namespaces, because the kubeconfigs are beside the Clusters
   join: true
+  joinNamespace: spokedns-external-dns # in each cluster; nothing else may use it

@@ -26,7 +26,7 @@ func (j *journey) landscape() {
 		j.Helper()
 		j.awaitAddresses(lookUp, host, address)
 		j.awaitOutput("1/2", "get", "dnsforwarding/landscape", "--output=jsonpath={.status.ready}")
-		credential, err := j.Kubectl(j.Context(), "get", "secret/etcd-client", "--namespace=external-dns", "--output=jsonpath={.data}")
+		credential, err := j.Kubectl(j.Context(), "get", "secret/etcd-client", "--namespace="+joinNamespace, "--output=jsonpath={.data}")
 		j.must(err)
 		return credential
 	}
@@ -63,6 +63,9 @@ func (j *journey) landscape() {
 	j.expectEmptied()
 }
 
+// joinNamespace is that value of the example.
+const joinNamespace = "spokedns-external-dns"
+
 func (j *journey) addCluster(name string, kubeconfig []byte) {
 	j.must(j.Secret(j.Context(), j.example, name, map[string][]byte{"kubeconfig": kubeconfig}))
 	j.kubectl("label", "secret", name, "dns.spokedns.io/kubeconfig=true")
@@ -79,7 +82,7 @@ func (j *journey) expectEmptied() {
 	j.Helper()
 	j.awaitOutput("", "get", "dnsforwardings", "--output=name")
 	j.awaitOutput("", "get", "configmaps,jobs", "--selector=app.kubernetes.io/name=spokedns-corednsconfig", "--output=name")
-	deployments, err := j.Kubectl(j.Context(), "get", "deployments", "--namespace=external-dns", "--output=name")
+	deployments, err := j.Kubectl(j.Context(), "get", "deployments", "--namespace="+joinNamespace, "--output=name")
 	j.must(err)
 	if deployments != "" || j.isForwarded() {
 		j.Errorf("the cluster still has its rule, or %s", deployments)
