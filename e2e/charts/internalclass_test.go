@@ -22,7 +22,8 @@ func TestNoExampleFilePublishesTheInternalClass(t *testing.T) {
 
 func TestNoPagePublishesTheInternalClass(t *testing.T) {
 	planned := 0
-	for _, sn := range snippets(t) {
+	tunnel := strings.Replace(readFile(t, exampleFile("dynamic-dns")), "customIP: wan", "customIP: my-tunnel.example.net", 1)
+	for _, sn := range append(snippets(t), snippet{page: "/docs/wan-ip.md with a tunnel", chart: "spokedns", text: tunnel}) {
 		chart, _, _ := strings.Cut(sn.chart, " ")
 		if chart != "spokedns" && sn.chart != "webhook" {
 			continue

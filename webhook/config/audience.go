@@ -45,15 +45,23 @@ func (f *File) restrictPublicViews() {
 }
 
 // leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The short form asks for them
-// with a fixed customIP, whose excluded ingress classes keep their addresses.
+// with a fixed address as customIP, whose excluded ingress classes keep their addresses.
 func (f *File) leavesAddressesOpen(v View) bool {
 	exemptsClass := func(r policy.Rule) bool { return r.Action == policy.Keep && len(r.Match.IngressClasses) > 0 }
 	if !slices.ContainsFunc(v.Rules, exemptsClass) {
 		return v.Addresses == nil
 	}
 	last := v.Rules[len(v.Rules)-1]
-	rewritesAllOthers := last.Match.MatchesEverything() && last.Target == classicTarget && len(f.Targets[last.Target].Static) > 0
+	rewritesAllOthers := last.Match.MatchesEverything() && last.Target == classicTarget && f.hasFixedAddress(last.Target)
 	return v.Addresses == nil && !rewritesAllOthers
+}
+
+// hasFixedAddress reports whether a target is an IP address that never changes. A host name, such as that of a tunnel, is none.
+func (f *File) hasFixedAddress(target string) bool {
+	return slices.ContainsFunc(f.Targets[target].Static, func(value string) bool {
+		_, err := netip.ParseAddr(value)
+		return err == nil
+	})
 }
 
 // DependsOnZoneType reports whether only the DNS service can tell in which zones a view gets private addresses.
