@@ -155,6 +155,9 @@ func (c Contest) choose(t Tenure, conditions ...func(Claimant) bool) Outcome {
 		if chosen < 0 {
 			continue
 		}
+		if interim := c.interimFor(t, c.Claimants[chosen]); interim >= 0 {
+			return c.passed(t, interim)
+		}
 		out, winner := c.passed(t, chosen), c.Claimants[chosen]
 		for _, x := range c.Claimants {
 			if x.Namespace == winner.Namespace || !isCandidate(x) || x.Guards > 0 && c.Prevails {
@@ -170,6 +173,15 @@ func (c Contest) choose(t Tenure, conditions ...func(Claimant) bool) Outcome {
 		return out
 	}
 	return Outcome{Tenure: t, Holder: -1}
+}
+
+// interimFor returns a claimant that is leaving, and answers for a free title until the winner's namespace can. It returns -1 for none.
+func (c Contest) interimFor(t Tenure, winner Claimant) int {
+	hasAnswer := func(x Claimant) bool { return !x.LacksAnswer && x.Carries == nil && !x.IsBeside }
+	if !winner.LacksAnswer || c.Prevails || t.rankOf(winner) < len(t.Former) || c.first(t, in(winner.Namespace), hasAnswer) >= 0 {
+		return -1
+	}
+	return c.first(t, hasAnswer, func(x Claimant) bool { return x.IsLeaving && t.rank(x.Namespace) == len(t.Former) })
 }
 
 func (c Contest) passed(t Tenure, to int) Outcome {

@@ -76,6 +76,7 @@ func TestTheLaws(t *testing.T) {
 		"a move with other settings":    {"0s shop, 1s blog web:similar, 30s blog web:similar", "shop (shop) web"},
 		"a finalizer":                   {"0s shop, 1s blog shop:leaving, 30s blog shop:leaving, 1s blog shop:leaving", "shop shop blog blog"},
 		"a finalizer without successor": {"0s shop, 1s shop:leaving, 2h blog:pending shop:leaving, 1s blog shop:leaving", "shop shop shop shop"},
+		"a finalizer answers meanwhile": {"0s blog:pending web:leaving, 1m blog web:leaving, 30s blog web:leaving", "web web blog"},
 		"a reinstallation": {
 			"0s shop, 1s ops, 1m ops, 1m ops shop:pending, 1m ops shop, 1s shop", "shop (shop) ops ops shop!ops shop",
 		},

@@ -66,6 +66,12 @@ func (p project) events(number int) []workEvent {
 			s.deploy()
 		}
 		s.do(j)
+		switch hasMoved := j.Task == moveNamespace || j.Task == moveBack; { // the laws only protect a team that has had its host
+		case hasMoved && s.guest != nil:
+			s.now += settlingTime()
+		case hasMoved && j.DeleteFirst:
+			s.now += time.Second
+		}
 	}
 	return s.events
 }
