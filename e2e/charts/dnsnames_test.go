@@ -93,7 +93,8 @@ func startTeams(t *testing.T) *teams {
 	c.config = stack.WebhookConfig{
 		Env: []string{"POD_NAMESPACE=" + namespace, "STATE_LEASE=edge-webhook"},
 		ConfigYAML: "kubernetes: {kinds: [ingress]}\nexternalDNS: {txtOwnerID: teams, txtPrefix: '_owner-%{record_type}.'}\n" +
-			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {" + stack.RFC2136Backend(bind.Key, bind.Addr) + "}}]",
+			"views: [{name: public, zones: [example.org], addresses: private, rules: [{action: keep}], backend: {" +
+			stack.RFC2136Backend(bind.Key, bind.Addr) + "}}]",
 	}
 	c.config.Kubeconfig, err = c.api.AccountConfig(t.Context(), namespace, "edge-webhook")
 	c.must(err)

@@ -157,6 +157,9 @@ func (c setup) yaml(s *site) string {
 		}
 		fmt.Fprintf(&b, "- name: %s\n  zones: [%s]\n  prefer: [%s]\n  ttl: 1m\n  backend:\n%s  rules:\n%s",
 			v.name, strings.Join(zones, ", "), strings.Join(v.prefer, ", "), indent(4, v.backend), indent(2, v.rules))
+		if v.name == "public" && strings.Contains(v.rules, "keep") { // the objects have private addresses
+			v.addresses = cmp.Or(v.addresses, "[public, private]")
+		}
 		if v.addresses != "" {
 			fmt.Fprintf(&b, "  addresses: %s\n", v.addresses)
 		}

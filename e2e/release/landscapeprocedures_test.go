@@ -181,6 +181,7 @@ const externalDNSPatch = `spec:
           config:
             views:
               - name: public
+                addresses: [public, private]
                 zones: [%s]
                 rules: [{action: keep}]
                 backend:

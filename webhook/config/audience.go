@@ -37,11 +37,18 @@ func (v View) mayBePublic() bool {
 // restrictPublicViews keeps private addresses out of the views that are known or named to be public, unless the user has asked for them.
 func (f *File) restrictPublicViews() {
 	for i, v := range f.Views {
-		isCalledPublic := v.Name == "public" && !v.hasOnlyPrivateZones() && !slices.ContainsFunc(v.Rules, f.rewritesToPrivateAddress)
-		if (v.isPublic() || isCalledPublic) && f.leavesAddressesOpen(v) {
+		if (v.isPublic() || f.isMeantToBePublic(v)) && f.leavesAddressesOpen(v) {
 			f.Views[i].Addresses, f.Views[i].HasDefaultAddresses = policy.OnlyPublic(), true
 		}
 	}
+}
+
+// isMeantToBePublic reports whether the name of a view says that it is public, and nothing contradicts that. A local view is omitted,
+// because a new replica could not keep the records that the default excludes.
+func (f *File) isMeantToBePublic(v View) bool {
+	local, mayBeLocal := v.Backend.Settings.(interface{ IsLocal() bool })
+	isPrivate := v.hasOnlyPrivateZones() || slices.ContainsFunc(v.Rules, f.rewritesToPrivateAddress)
+	return v.Name == "public" && !isPrivate && (!mayBeLocal || !local.IsLocal())
 }
 
 // leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The short form asks for them

@@ -105,6 +105,7 @@ func viewConfig(zone, backend, rules string) string {
 	return fmt.Sprintf(`views:
   - name: public
     zones: [%s]
+    addresses: [public, private]
     backend:
       %s
     rules: [%s]

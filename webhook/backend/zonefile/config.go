@@ -18,6 +18,9 @@ type Config struct {
 	LocalServer string `yaml:"localServer" name:"local-server" help:"Host name of a server that runs beside each replica and reads only its files; * is replaced by the zone. Every replica then writes, and creates missing files with this name in SOA and NS." placeholder:"NAME"`
 }
 
+// IsLocal reports whether each replica has its own files.
+func (c Config) IsLocal() bool { return c.LocalServer != "" }
+
 // defaultName is the default of CoreDNS's plugin auto.
 const defaultName = "db.*"
 

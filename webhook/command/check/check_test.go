@@ -60,6 +60,7 @@ func TestCheckDescribesTheRules(t *testing.T) {
 view public publishes example.org to memory
   1. namespace a or b, ingress class nginx-internal: drop, it is not published in this view
   2. everything else: rewrite to hub (203.0.113.10, 2001:db8::10), TTL 1m  (hub)
+  only these addresses are published: public
 view internal publishes internal.example.net to memory
   -  everything: keep the object's own targets
   records that specify no TTL get 1m30s

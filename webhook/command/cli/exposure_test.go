@@ -86,6 +86,9 @@ spec: {hosts: [pinned.example.org], gateways: [istio/internal]}
 // planOf returns the plan for manifests, and one view with these settings in flow style.
 func planOf(t *testing.T, manifests, view string, args ...string) string {
 	t.Helper()
+	if !strings.Contains(view, "addresses:") {
+		view = "addresses: [0.0.0.0/0, '::/0'], " + view
+	}
 	config := fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {memory: {}}, %s}]\n"+
 		"targets: {hub: {static: [203.0.113.10]}, pair: {static: [203.0.113.10, 10.9.9.9]}}", view)
 	out, err := runPlan(t, manifests, append([]string{"--config=" + tempFile(t, "views.yaml", config)}, args...)...)

@@ -61,6 +61,9 @@ func routeOf(id, parent string) string {
 
 // viewWith returns a configuration with one view, which has these settings in flow style.
 func viewWith(settings string) string {
+	if !strings.Contains(settings, "addresses:") && !strings.Contains(settings, "rewrite") { // the manifests have private addresses
+		settings = "addresses: [0.0.0.0/0, '::/0'], " + settings
+	}
 	return "views: [{name: public, zones: [example.org], backend: {memory: {}}, " + settings + "}]\n"
 }
 
@@ -512,7 +515,11 @@ kind: ConfigMap
 metadata: {name: dns, namespace: dns}
 data:
   config.yaml: |
-    views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}}]
+    views:
+      - name: public
+        zones: [example.org]
+        addresses: [public, private]
+        backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}
 ---
 apiVersion: apps/v1
 kind: Deployment
