@@ -102,6 +102,7 @@ type Name struct {
 	Conflict string            `json:"-"` // the part of Why that says how objects contradict each other
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // its records are kept until a user confirms their deletion
+	Yielded         bool `json:"yielded,omitempty"`         // another cluster with the same owner ID keeps it until a user confirms
 	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
 
 	// Grounds are what a user can confirm of the name, for Confirmation.Ground. They have not changed after GroundsSince.
@@ -200,6 +201,7 @@ func (k *knowledge) name(at zones.ViewZone, host string) Name {
 	n.State, n.Why = k.state(at, host, len(existing) > 0)
 	n.Situation, n.Until = k.situation(at, host, n.State)
 	n.DeletionBlocked = (n.State == Failed || n.State == LeftAlone) && k.Verdicts[k.HostHash(v.Name, host)].NeedsConfirmation()
+	n.Yielded = k.IsYielded(view.NameInView{View: v.Name, Host: host})
 	n.Grounds, n.GroundsSince = k.GroundsOf(view.NameInView{View: v.Name, Host: host})
 	if d, decided := k.decisionForHost(v, host); decided {
 		n.setDecision(d)

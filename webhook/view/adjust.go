@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -40,10 +41,11 @@ type adjuster struct {
 	edits  *editMonitor
 
 	// These take part in the decisions.
-	guard    *nameGuard
-	sharing  *sharePlanner
-	crd      *crdRegistry
-	retainer *retainer
+	guard      *nameGuard
+	sharing    *sharePlanner
+	crd        *crdRegistry
+	retainer   *retainer
+	heartbeats *clusters.Heartbeats
 
 	// These remember the results.
 	synchronization *synchronization.State
@@ -119,6 +121,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
 	call := a.begin(adjustInput{in: in, known: known, snapshot: snapshot}, nameCount)
+	call.fitter.yielded = a.heartbeats.Yielded(ctx, snapshot)
 	if err := call.decide(ctx, in.parts(a.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
@@ -129,6 +132,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
+	kept.awaitHeartbeats(call.refused, snapshot)
 	a.facts.tenures.set(call.deciding.Owners(kept.names()))
 	if !known.RestoreEnds.IsZero() && call.showsAllObjects(kept) {
 		a.facts.restore.end(began)

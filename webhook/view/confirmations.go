@@ -7,11 +7,13 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 )
 
 // A name is Suspicious while the deletion limit or a dangling edit keeps it from changing. A user's confirmation lifts that for the grounds
-// that the user has seen. It also allows to delete a record that another cluster with our owner ID may have created.
+// that the user has seen. It also allows to delete a record that another cluster with our owner ID may have created, or to change one
+// that this cluster has yielded to it.
 // The caller stores the confirmations, and passes them to UseConfirmations.
 
 // NameInView identifies a host name in a view.
@@ -19,6 +21,9 @@ type NameInView struct{ View, Host string }
 
 // Confirmation is the consent of a user to one of the grounds of a name.
 type Confirmation = deletion.Confirmation
+
+// yieldGround is the Confirmation.Ground for a name that this cluster has yielded.
+const yieldGround = "yielded"
 
 // confirmations are those that are in use. The zero value has none.
 type confirmations struct {
@@ -46,7 +51,7 @@ func (c *confirmations) replace(all []Confirmation) (hasNew bool) {
 // MayNeedConfirmation reports whether a name may have Grounds. It is fast.
 func (p *Provider) MayNeedConfirmation() bool {
 	_, dangling := p.ruleEdits.get()
-	return len(dangling) > 0 || p.deletions.MayNeedConfirmation()
+	return len(dangling) > 0 || len(p.yields.Last()) > 0 || p.deletions.MayNeedConfirmation()
 }
 
 // UseConfirmations replaces the confirmations, and returns those that are still needed. The caller must discard the others, and should
@@ -59,6 +64,9 @@ func (p *Provider) UseConfirmations(all []Confirmation) (open []Confirmation) {
 	}
 	if len(all) == 0 {
 		return nil
+	}
+	if p.yields.Confirm(func(y clusters.Yield) bool { return p.confirmed.get().Cover(y.View, y.Host, yieldGround, y.Since) }) {
+		p.synchronization.Invalidate()
 	}
 	k := p.Knowledge()
 	if !k.HasSynchronized() {
@@ -95,6 +103,9 @@ func (k *Knowledge) GroundsOf(n NameInView) (grounds []string, since time.Time) 
 	isHeldByEdit, isFilteredByEdit := isDecided && d.IsSuspicious, false
 	if isHeldByEdit {
 		grounds = deletion.GroundsAfterEdit()
+	}
+	if k.IsYielded(n) {
+		grounds, since = append(grounds, yieldGround), k.yielded[clusters.Name(n)].Since
 	}
 	for _, v := range k.verdictsOf(n) {
 		if v.NeedsConfirmation() || v.MayBeBlocked {

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy/exclusive"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -27,7 +28,7 @@ type refusal struct {
 
 // isTaken reports whether the name belongs to somebody else.
 func (r *refusal) isTaken() bool {
-	return errors.Is(r.err, errOtherCluster) || errors.Is(r.err, errTaken)
+	return errors.Is(r.err, errOtherCluster) || errors.Is(r.err, errTaken) || errors.Is(r.err, clusters.ErrYielded)
 }
 
 // fitter converts the endpoints of one Adjust to the form in which their views store them, or refuses them.
@@ -37,6 +38,7 @@ type fitter struct {
 	snapshot *zones.Snapshot
 	policies policiesByView
 	others   *otherClusters // nil if there are none
+	yielded  clusters.YieldedNames
 }
 
 // fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish.
@@ -152,6 +154,9 @@ func (f *fitter) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint
 		return err
 	}
 	if err := f.policies.sharedByOthers(v, r.Name, f.snapshot); err != nil {
+		return err
+	}
+	if err := f.yielded.Check(v.Name, r.Name); err != nil {
 		return err
 	}
 	if f.others == nil || v.Local { // there are no other clusters, or they do not share the view

@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/write"
@@ -26,6 +27,7 @@ type gate struct {
 
 	crd             *crdRegistry
 	deletions       *deletion.Tracker
+	heartbeats      *clusters.Heartbeats
 	repeats         *repeats
 	decisionLog     *decisionLog
 	synchronization *synchronization.State
@@ -42,6 +44,7 @@ func (g *gate) carryOut(ctx context.Context, entries []*write.Entry, snapshot *z
 	}
 	entries = withoutImpliedOwnership(entries, g.registry, snapshot)
 	g.restrictAddresses(entries)
+	refuseYielded(entries, g.heartbeats.Yielded(ctx, snapshot))
 	write.RefuseUnits(entries) // a record and its ownership record are only refused together
 
 	jobs := g.writer.Jobs(entries, &out)
@@ -79,6 +82,7 @@ func (g *gate) write(ctx context.Context, entries []*write.Entry, jobs []*write.
 	err := g.writer.Report(entries, out, reasons.forChanges(g.deletions.Pending(time.Now())))
 	if !g.writer.DryRun {
 		g.deletions.NoteChanges(out.RecordChanges(entries), time.Now())
+		g.heartbeats.NoteChanges(ctx, entries, out, snapshot)
 		g.repeats.note(ctx, g.log, g.metrics, entries, out)
 	}
 	g.decisionLog.logFailures(ctx, g.log, entries, out)
@@ -96,6 +100,16 @@ func (g *gate) restrictAddresses(entries []*write.Entry) {
 			x.New = allowed
 		} else {
 			x.Refused = x.View.NotAllowed(x.New)
+		}
+	}
+}
+
+// refuseYielded refuses new values for the names that this cluster leaves to another one. An Adjust does not request them, but a failover
+// needs none.
+func refuseYielded(entries []*write.Entry, yielded clusters.YieldedNames) {
+	for _, x := range entries {
+		if x.New != nil && x.Refused == nil {
+			x.Refused = yielded.Check(x.View.Name, x.Unit)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/history"
 	"github.com/spokedns/spokedns/webhook/view/write"
@@ -26,6 +27,7 @@ type Knowledge struct {
 
 	Unpublished    map[string]bool // see result
 	contested      map[hostKey]contest
+	yielded        clusters.YieldedNames
 	reviewedZoning *zones.Zoning // see result.zoning
 	Noticed        NoticedHosts
 	WhyNotUpdated  map[uint64]string           // why external-dns does not update a name that it does not own
@@ -57,7 +59,7 @@ func (p *Provider) Knowledge() *Knowledge {
 		Views: &p.zones.Views, Rules: c.Policy, DryRun: c.DryRun, EmptiesZones: c.rails().EmptiesZones(), RunsOnCopies: c.Thorough,
 		Reasons: p.decisionLog.currentReasons(), Zoning: p.zones.Zoning(), Snapshot: p.zones.Last(),
 		HistoryOf: p.history.Of, ChangedBetween: p.history.ChangedBetween, TroubleOf: p.zones.Trouble, WasDesired: p.deletions.WasDesired,
-		WasReread: p.rereader.changedSinceSynchronization(), filteredZones: p.filter.excludedZones(),
+		WasReread: p.rereader.changedSinceSynchronization(), filteredZones: p.filter.excludedZones(), yielded: p.yields.Last(),
 	}
 	last := p.results.current()
 	k.Unpublished, k.contested, k.reviewedZoning = last.unpublished, last.contested, last.zoning
@@ -95,6 +97,12 @@ func (k *Knowledge) IsConclusive() bool {
 func (k *Knowledge) IsSuspicious(key uint64) bool {
 	d, isDecided := k.Decisions[key]
 	return isDecided && d.IsSuspicious || k.Verdicts[key].Action == deletion.Block
+}
+
+// IsYielded reports whether this cluster leaves a requested name to another one with its owner ID, until a user confirms.
+func (k *Knowledge) IsYielded(n NameInView) bool {
+	_, isYielded := k.yielded[clusters.Name(n)]
+	return isYielded && k.Taken[k.HostHash(n.View, n.Host)]
 }
 
 // WhyContested returns a warning if another cluster has a published name, too.

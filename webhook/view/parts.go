@@ -57,7 +57,7 @@ func (p *Provider) connectWriting() {
 		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
 	})
 	p.heartbeats = &clusters.Heartbeats{
-		Zones: p.zones, Writer: p.writer, Memory: p.heartbeatMemory,
+		Zones: p.zones, Writer: p.writer, Memory: p.heartbeatMemory, Yields: &p.yields,
 		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster, DryRun: c.DryRun, Log: c.Log,
 		IsRemoved: func() bool {
 			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.writer.Failing, p.zones) == nil
@@ -77,7 +77,8 @@ func (p *Provider) connectWriting() {
 	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}
 	p.gate = &gate{
 		rules: c.Policy, registry: c.Registry, retainer: p.retainer, edits: p.edits, writer: p.writer, synchronization: &p.synchronization,
-		crd: p.crd, deletions: p.deletions, repeats: &p.repeats, decisionLog: &p.decisionLog, log: c.Log, metrics: c.Metrics,
+		crd: p.crd, deletions: p.deletions, repeats: &p.repeats, decisionLog: &p.decisionLog, heartbeats: p.heartbeats,
+		log: c.Log, metrics: c.Metrics,
 	}
 }
 
@@ -102,7 +103,8 @@ func (p *Provider) connectRequests() {
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
 		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
-		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
+		heartbeats: p.heartbeats,
+		sharing:    &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{
 		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil, renewZones: c.RenewZones,

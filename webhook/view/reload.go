@@ -29,6 +29,7 @@ type lasting struct {
 	restore            restore
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory
+	yields             clusters.Yields
 	hasSeenOtherOwners atomic.Bool
 }
 

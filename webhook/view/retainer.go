@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/limit"
 	"github.com/spokedns/spokedns/webhook/view/problem"
@@ -103,6 +104,16 @@ func (r retained) names() (names []string) {
 		names = append(names, r.reviewed[i].Name)
 	}
 	return names
+}
+
+// awaitHeartbeats adds the zones of the yielded names, which change once the other cluster's heartbeat is old or gone.
+func (r *retained) awaitHeartbeats(refused []refusal, snapshot *zones.Snapshot) {
+	for i := range refused {
+		if v := refused[i].view; errors.Is(refused[i].err, clusters.ErrYielded) {
+			zone, _ := snapshot.Zoning.ZoneOf(v, refused[i].key.Name)
+			r.besideOtherCluster[v.In(zone)], r.isPending = true, true
+		}
+	}
 }
 
 // announced returns the kept names about which the users of their objects should know: all, or those with one of some causes.

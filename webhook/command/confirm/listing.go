@@ -127,7 +127,7 @@ func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.
 		l.Lease, l.SecondsBehind = names.Health.Lease, max(l.SecondsBehind, names.SecondsBehind)
 		for _, n := range names.Names {
 			l.SeenAt = slices.MaxFunc([]time.Time{l.SeenAt, names.At, n.GroundsSince}, time.Time.Compare)
-			if n.Situation == status.Suspicious || n.DeletionBlocked {
+			if n.Situation == status.Suspicious || n.DeletionBlocked || n.Yielded {
 				l.Names = append(l.Names, n)
 			} else if len(n.Grounds) > 0 {
 				l.Waiting = append(l.Waiting, n)
@@ -174,9 +174,11 @@ func (l listing) remainingIn(later listing) (same []status.Name, changed int) {
 
 // print writes one table for each effect that a confirmation can have.
 func (l listing) print(w io.Writer) {
-	var ofOtherCluster, deleted, shared, changed, published []status.Name
+	var yielded, ofOtherCluster, deleted, shared, changed, published []status.Name
 	for _, n := range l.Names {
 		switch {
+		case n.Yielded:
+			yielded = append(yielded, n)
 		case n.Situation == status.Taken:
 			ofOtherCluster = append(ofOtherCluster, n)
 		case n.DeletionBlocked && len(n.Parts) > 1:
@@ -193,6 +195,7 @@ func (l listing) print(w io.Writer) {
 	printTable(w, "These names will be deleted:", deleted)
 	printTable(w, "These shared names will lose this cluster's records. Each stays while another cluster serves or protects it:", shared)
 	printTable(w, "These names will be deleted, although ANOTHER CLUSTER with the same owner ID may still use them:", ofOtherCluster)
+	printTable(w, "These names will get this cluster's records, although ANOTHER CLUSTER with the same owner ID has undone that:", yielded)
 	printTable(w, "These names will follow the edited configuration, which can delete or change them:", changed)
 	printTable(w, "These names have no record now, and the edited configuration can PUBLISH them:", published)
 	printTable(w, "These names will be deleted later. If you confirm that, they go after rails.deleteAfter, and nothing blocks it:", l.Waiting)

@@ -23,6 +23,7 @@ type Heartbeats struct {
 	Zones  *zones.Lister
 	Writer Writer
 	Memory *HeartbeatMemory
+	Yields *Yields
 
 	Enabled bool // otherwise, existing heartbeats are removed
 	Owner   string
