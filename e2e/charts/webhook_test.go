@@ -169,6 +169,7 @@ func TestOnlyStartupSettingsReplaceThePod(t *testing.T) {
 	before := checksum()
 	for set, wantNewPod := range map[string]bool{
 		"config.views[0].zones={example.org,example.net}":  true,
+		"externalDNS.txtOwnerId=other":                     true,
 		"config.log.format=json":                           true,
 		"config.kubernetes.kinds={Ingress}":                true,
 		"config.names.allow[0].namespaceLabels.dns=public": true,
@@ -199,7 +200,7 @@ func configWith(path, value string) string {
 func TestEveryStartupSettingOfTheProgramReplacesThePod(t *testing.T) {
 	dir := chartDir(t, "webhook")
 	for _, place := range startup.All() {
-		if place.Path == startup.Server.String() || place.Path == startup.Sources.String() { // their values are flags of a container
+		if slices.Contains([]string{startup.Server.String(), startup.Sources.String(), "externalDNS"}, place.Path) { // flags of a container
 			continue
 		}
 		pod := func(value string) corev1.PodTemplateSpec {

@@ -44,6 +44,8 @@ func All() []Place {
 		Place{Path: "views[].zones"},
 		Place{Path: "views[].zonesFrom", OnlyUse: true},
 		Place{Path: "views[].domainFilter", OnlyUse: true},
+		// external-dns keeps its owner ID and prefix, and must not write with the other settings of its successor.
+		Place{Path: "externalDNS"},
 		// These backends can need the identity or the providers of the pod. A new pod tries them before it replaces the old one.
 		Place{Path: "views[].backend.azuredns"},
 		Place{Path: "views[].backend.clouddns"},

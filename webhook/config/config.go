@@ -38,6 +38,8 @@ type File struct {
 
 	// Spelling is how messages name these settings. It is nil for a file that the user wrote.
 	Spelling setting.Spelling `yaml:"-"`
+	// IsForAnotherPod means that the chart has written the file for a pod with other flags of external-dns, or with other zones.
+	IsForAnotherPod bool `yaml:"-"`
 }
 
 // View is one audience, with its zones, its rules and the backend for its records.

@@ -112,6 +112,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	s.useJudge(p, f)
 	s.retire(idle, s.backends, backends)
 	s.file.Store(f)
+	s.pairings.add(f)
 	s.backends = backends
 	s.warnAfterUse(previous, f, p)
 	return nil

@@ -82,6 +82,7 @@ type Server struct {
 	zoneSource        *follow.Source                             // nil until a configuration takes zones from DNSZones
 	restored          func(*view.Provider, []backendkind.Opened) // continues with the state from before a restart; nil until that is read
 	kept              keptFields                                 // the fields of objects that the watcher keeps in memory
+	pairings          pairings
 	backends          []backendkind.Opened
 	retired           <-chan struct{} // closed when the unused backends of all previous configurations have been closed
 }
@@ -342,6 +343,9 @@ func (s *Server) newProvider(
 		c.Version = s.invocation.ProgramVersion
 		c.Cluster = s.ClusterID
 		c.Save = s.saveState
+		if !s.isCommand { // a command chooses the flags of its external-dns itself
+			c.Pairing = s.pairings.of(f)
+		}
 	}
 
 	if f.Failover {

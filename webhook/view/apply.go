@@ -28,6 +28,7 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 type applier struct {
 	rules     *policy.Policy
 	registry  ownership.Registry
+	pairing   Pairing
 	failsOver bool
 	// renewZones is Config.RenewZones.
 	renewZones func(context.Context)
@@ -72,6 +73,11 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 	}
 	if a.synchronization.HaveViewsChanged() {
 		return synchronization.Aborted, errViewsChanged
+	}
+	unpaired := a.pairing.check(a.registry, entries)
+	a.externalDNS.isUnpaired.Store(unpaired != nil)
+	if unpaired != nil {
+		return synchronization.Aborted, unpaired
 	}
 
 	a.mismatches.forgetRequested(entries)

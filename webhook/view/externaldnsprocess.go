@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -22,6 +23,8 @@ type externalDNSProcess struct {
 	mu           sync.RWMutex
 	domainFilter []string // the zones that external-dns got at its start; empty means all zones, or that it has not started yet
 	migration
+
+	isUnpaired atomic.Bool // its last changes have not passed the Pairing of the current configuration
 }
 
 func (p *externalDNSProcess) filterAtStart() []string {
@@ -52,6 +55,7 @@ func (p *externalDNSProcess) restarted(filter []string, identity *zones.Identity
 	defer p.mu.Unlock()
 	p.domainFilter = filter
 	identity.ForgetUsedIDs()
+	p.isUnpaired.Store(false)
 	p.chosenAt = time.Time{}
 }
 

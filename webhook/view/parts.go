@@ -107,7 +107,7 @@ func (p *Provider) connectRequests() {
 		sharing:    &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{
-		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil, renewZones: c.RenewZones,
+		rules: c.Policy, registry: c.Registry, pairing: c.Pairing, failsOver: c.Moves != nil, renewZones: c.RenewZones,
 		zones: p.zones, synchronization: &p.synchronization, results: p.results, mismatches: &p.mismatches,
 		externalDNS: &p.externalDNS, decisionLog: &p.decisionLog, crd: p.crd, guard: guard, gate: p.gate, log: c.Log, metrics: c.Metrics,
 	}

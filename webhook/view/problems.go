@@ -41,6 +41,9 @@ func (p *Provider) synchronizationProblems() []problem.Problem {
 	if err := p.Ready(); err != nil {
 		return fails("the list of zones cannot be read", err)
 	}
+	if p.externalDNS.isUnpaired.Load() {
+		return []problem.Problem{{Kind: problem.SynchronizationFails, Message: errUnpaired.Error()}}
+	}
 	if err := p.adjuster.lastError.Load(); err != nil {
 		return fails("the rules cannot be applied, so nothing is changed", *err)
 	}

@@ -48,6 +48,7 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 func (p *Provider) succeed(old *Provider) {
 	p.connect(old.lasting)
 	p.config.Metrics.recordsNotMoved.Reset() // the new configuration may have the right owner ID
+	p.externalDNS.isUnpaired.Store(false)
 	views, formerViews := &p.zones.Views, old.zones.Views.Names
 	hasNewService := func(view string) bool {
 		return views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]

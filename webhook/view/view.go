@@ -73,6 +73,8 @@ type Config struct {
 	ReadyUnknown func() string
 	// Registry determines which records external-dns owns.
 	Registry ownership.Registry
+	// Pairing says which external-dns may not write.
+	Pairing Pairing
 	// DryRun makes Apply log the changes without making them. external-dns does not pass on its own --dry-run.
 	DryRun bool
 	// Thorough makes every Adjust search for outdated records that external-dns does not own, even if that takes long.

@@ -272,7 +272,7 @@ data:
       - action: drop
       zones:
       - example.org
-    # checksum/startup: 1e103d74e68a1252
+    # checksum/startup: 981a4a54df4d174f
 ---
 # This role also owns the DNSNames, so Kubernetes deletes them with it.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -485,7 +485,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         kubectl.kubernetes.io/default-container: webhook
-        checksum/startup: "1e103d74e68a1252"
+        checksum/startup: "981a4a54df4d174f"
     spec:
       serviceAccountName: spokedns-webhook
       enableServiceLinks: false
@@ -517,7 +517,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
-            - {name: STARTUP_CHECKSUM, value: "1e103d74e68a1252"}
+            - {name: STARTUP_CHECKSUM, value: "981a4a54df4d174f"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

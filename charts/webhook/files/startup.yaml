@@ -13,6 +13,7 @@
   path: views[].zonesFrom
 - onlyUse: true
   path: views[].domainFilter
+- path: externalDNS
 - path: views[].backend.azuredns
 - path: views[].backend.clouddns
 - path: views[].backend.route53

@@ -184,6 +184,7 @@ func (in *Invocation) File(content []byte) (*config.File, error) {
 		return nil, err
 	}
 	in.overlay(f)
+	f.IsForAnotherPod = IsForAnotherPod(content)
 	return f, errors.Join(f.Options.Validate(), f.Consistent())
 }
 
