@@ -57,6 +57,7 @@ type adjuster struct {
 	addresses       *addressTracker
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
+	proxied         *proxiedNames
 
 	lastError    atomic.Pointer[error]        // nil if the last Adjust has succeeded
 	noticedHosts atomic.Pointer[NoticedHosts] // of the last Adjust
@@ -169,5 +170,7 @@ func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
 		round:           a.decisionLog.newRound(nameCount),
 		requested:       make([]deletion.Key, 0, nameCount),
 		comparesRecords: a.thorough || a.mismatches.comparisonDue(nameCount, time.Now()),
+
+		deletedBehindProxy: a.proxied.deletedIn(snapshot),
 	}
 }

@@ -29,6 +29,8 @@ type adjusting struct {
 	round           *decisionRound // logs the decisions
 	comparesRecords bool           // whether the existing records are compared with the requested ones
 
+	deletedBehindProxy map[string]bool // see proxiedNames.deletedIn
+
 	special     []policy.Decision // the decisions that later steps need; see isSpecial
 	outside     []policy.Outside
 	policies    policiesByView

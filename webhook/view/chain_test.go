@@ -37,6 +37,10 @@ type chained struct {
 const defaultChainTimeout = 0
 
 func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
+	return startChainedWith(t, peer, chain.Config{Provider: "fake", Timeout: timeout}, setup{views: views})
+}
+
+func startChainedWith(t *testing.T, peer *chaintest.Peer, config chain.Config, s setup) *chained {
 	listener := make(apicalltest.Pipes)
 	server := &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // Close ends Serve
@@ -45,9 +49,14 @@ func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, vie
 		time.Sleep(time.Hour) // the provider finishes its requests
 	})
 	peers := &chain.Peers{Dial: listener.Dial}
-	s := setup{views: views, change: func(c *view.Config) { c.MaxDeleteShare = 1 }}
+	change := s.change
+	s.change = func(c *view.Config) {
+		if c.MaxDeleteShare = 1; change != nil {
+			change(c)
+		}
+	}
 	s.wrap = func(backend.Backend) backend.Backend {
-		b, err := peers.New(chain.Config{Provider: "fake", Timeout: timeout}, nil, slog.New(slog.DiscardHandler))
+		b, err := peers.New(config, nil, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,22 +19,44 @@ func (a *adjusting) keepProperties(requested []*endpoint.Endpoint) {
 		return
 	}
 	for _, e := range requested {
-		existing := a.takenOverFor(e)
-		if existing == nil {
+		kept := a.propertiesToKeep(e)
+		if kept == nil {
 			continue
 		}
 		labels := endpoint.Labels{ownership.KeepsProperties: "true"}
 		maps.Copy(labels, e.Labels)
 		e.Labels = labels
-		for _, name := range slices.Sorted(maps.Keys(existing.Attrs)) {
+		ofObject := e.ProviderSpecific
+		for _, name := range slices.Sorted(maps.Keys(kept)) {
 			isSame := func(p endpoint.ProviderSpecificProperty) bool {
 				return intree.CurrentName(p.Name) == intree.CurrentName(name)
 			}
-			if intree.IsKeptInTakeover(name) && !slices.ContainsFunc(e.ProviderSpecific, isSame) {
-				e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), endpoint.ProviderSpecificProperty{Name: name, Value: existing.Attrs[name]})
+			if intree.IsKeptInTakeover(name) && !slices.ContainsFunc(ofObject, isSame) {
+				e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), endpoint.ProviderSpecificProperty{Name: name, Value: kept[name]})
 			}
 		}
 	}
+}
+
+// propertiesToKeep returns the properties of the record that was taken over for a requested one, or nil. Of a deleted record, only the
+// proxy is known.
+func (a *adjusting) propertiesToKeep(e *endpoint.Endpoint) map[string]string {
+	if existing := a.takenOverFor(e); existing != nil {
+		return existing.Attrs
+	}
+	if len(a.deletedBehindProxy) == 0 || !zones.IsAddressOrCNAME(e.RecordType) || !a.deletedBehindProxy[nameHash(e.DNSName)] {
+		return nil
+	}
+	v, _, _ := a.views.ViewOf(e.SetIdentifier)
+	for _, existing := range a.snapshot.RRsets(v, e.DNSName) {
+		if zones.IsAddressOrCNAME(existing.Type) { // at Cloudflare, the name would not count as deleted
+			return nil
+		}
+	}
+	if !hasAdjuster(v) {
+		return nil
+	}
+	return intree.WithProxy()
 }
 
 // takenOverFor returns the record with the label ownership.KeepsProperties that a requested one updates, replaces or joins, or nil.
@@ -43,7 +65,7 @@ func (a *adjusting) takenOverFor(e *endpoint.Endpoint) (found *backend.RRset) {
 	for _, existing := range a.snapshot.RRsets(v, e.DNSName) {
 		isOtherAddress := found == nil && zones.IsAddressOrCNAME(existing.Type) && zones.IsAddressOrCNAME(e.RecordType)
 		isRelated := existing.Type == e.RecordType || isOtherAddress
-		if isRelated && existing.Attrs != nil && a.snapshot.OwnerOf(v, existing.Key).Labels()[ownership.KeepsProperties] != "" {
+		if isRelated && existing.Attrs != nil && keepsProperties(a.snapshot.OwnerOf(v, existing.Key)) {
 			found = existing
 		}
 	}

@@ -103,8 +103,8 @@ func (p *Provider) connectRequests() {
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
 		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
-		heartbeats: p.heartbeats,
-		sharing:    &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
+		heartbeats: p.heartbeats, proxied: &p.proxied,
+		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{
 		rules: c.Policy, registry: c.Registry, pairing: c.Pairing, failsOver: c.Moves != nil, renewZones: c.RenewZones,

@@ -27,6 +27,7 @@ type lasting struct {
 	confirmed          confirmations
 	tenures            tenures
 	restore            restore
+	proxied            proxiedNames
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory
 	yields             clusters.Yields

@@ -20,6 +20,7 @@ func (p *Provider) StoredState() []stored.Part {
 		stored.Of("created", created, p.deletions.RestoreCreated),
 		stored.Of("edits", p.storedEdits, p.restoreEdits, stored.Standby, stored.Diagnosis),
 		stored.Of("yielded", p.yields.Stored, p.yields.Restore, stored.Plan, stored.Diagnosis),
+		stored.Of("proxied", p.proxied.toStore, p.proxied.restore, stored.Plan, stored.Diagnosis),
 		stored.Of("silentClusters", p.monitors.Silences, p.monitors.Restore),
 		stored.Of("restore", p.sinceInstallation, p.resumeInstallation, stored.Standby),
 	)

@@ -9,10 +9,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/intree"
 )
 
-// cloudflareProxied is a property that external-dns's Cloudflare provider lists for every record since v0.24. Older releases use the name
-// of the annotation instead.
-const cloudflareProxied = "cloudflare/proxied"
-
 // withoutIgnoredProperties removes the properties that one of external-dns's own providers is known to ignore. It would not list them, so
 // the record would always seem to differ. listed are the records of the zone.
 func (c Config) withoutIgnoredProperties(r backend.RRset, listed []backend.RRset) backend.RRset {
@@ -47,7 +43,7 @@ func isSpelledDifferently(property string, listed []backend.RRset) bool {
 func cloudflarePrefixes(listed backend.RRset) []string {
 	prefixes := make([]string, 0, 1)
 	for name := range listed.Attrs {
-		if name == cloudflareProxied || strings.HasSuffix(name, "/cloudflare-proxied") {
+		if name == intree.CloudflareProxied || strings.HasSuffix(name, "/cloudflare-proxied") {
 			prefixes = append(prefixes, strings.TrimSuffix(name, "proxied"))
 		}
 	}

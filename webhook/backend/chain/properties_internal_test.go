@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/intree"
 )
 
 func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
@@ -15,12 +16,12 @@ func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
 		listed   string   // the property of an existing record, which shows how the provider spells it
 		want     []string // the requested properties that are kept
 	}{
-		{provider: "cloudflare", listed: cloudflareProxied, want: []string{cloudflareProxied}},
+		{provider: "cloudflare", listed: intree.CloudflareProxied, want: []string{intree.CloudflareProxied}},
 		{provider: "cloudflare", listed: older, want: []string{older}},
 		{provider: "pdns", want: nil},
-		{provider: "", want: []string{"aws/weight", cloudflareProxied, older}},
+		{provider: "", want: []string{"aws/weight", intree.CloudflareProxied, older}},
 	} {
-		requested := backend.RRset{Attrs: map[string]string{"aws/weight": "1", cloudflareProxied: "true", older: "true"}}
+		requested := backend.RRset{Attrs: map[string]string{"aws/weight": "1", intree.CloudflareProxied: "true", older: "true"}}
 		existing := []backend.RRset{{Attrs: map[string]string{c.listed: "false"}}}
 		got := Config{Provider: c.provider}.withoutIgnoredProperties(requested, existing)
 		if !slices.Equal(slices.Sorted(maps.Keys(got.Attrs)), c.want) {

@@ -11,6 +11,18 @@ import (
 // CloudflareAnnotation is in the names of Cloudflare's properties before external-dns v0.24, which are those of the annotations.
 const CloudflareAnnotation = "/cloudflare-"
 
+// CloudflareProxied is a property that Cloudflare's provider lists for every record since v0.24.
+const CloudflareProxied = "cloudflare/proxied"
+
+// WithProxy returns the properties that turn on Cloudflare's proxy in every release of its provider.
+func WithProxy() map[string]string {
+	return map[string]string{
+		CloudflareProxied: "true",
+		"external-dns.kubernetes.io/cloudflare-proxied":       "true",
+		"external-dns.alpha.kubernetes.io/cloudflare-proxied": "true",
+	}
+}
+
 // ProviderOf returns the provider that reads a property, as in --provider, or "" if no built-in provider has its prefix.
 func ProviderOf(property string) string {
 	if strings.Contains(property, CloudflareAnnotation) {
@@ -40,7 +52,7 @@ func WithCurrentNames(properties map[string]string) map[string]string {
 
 // IsKeptInTakeover reports whether a property is one that users set in Cloudflare's dashboard, and that its provider would reset.
 func IsKeptInTakeover(property string) bool {
-	return slices.Contains([]string{"cloudflare/proxied", "cloudflare/record-comment", "cloudflare/tags"}, CurrentName(property))
+	return slices.Contains([]string{CloudflareProxied, "cloudflare/record-comment", "cloudflare/tags"}, CurrentName(property))
 }
 
 // CurrentName returns the name that a property has since v0.24.
