@@ -59,7 +59,7 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 	leader := s.startPod(podName, c)
 	dns.answers("preview29", "A", hub4)
 	dns.answers("tool29", "A", hub4)
-	s.remove(previews)
+	s.apply(previews.withoutHosts())
 	s.awaitListed("preview0")
 
 	out, err := s.confirm(s.shared.identity.externalDNS, nil, "--yes")
@@ -77,7 +77,7 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 	s.must(cmd.Start())
 	_, err = printed.Read(make([]byte, 1)) // the command has listed the names
 	s.must(err)
-	s.remove(tools)
+	s.apply(tools.withoutHosts())
 	s.awaitListed("tool0")
 	leader.dns.Stop() // so this leader cannot delete the names
 	_, err = io.WriteString(answer, "y\n")

@@ -1,12 +1,20 @@
 package journey_test
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
+
+// withoutHosts returns an Ingress that a faulty template has rendered. Unlike its deletion, that does not make its names short-lived.
+func (i ingress) withoutHosts() ingress {
+	i.hosts = []string{i.name + "-left"}
+	return i
+}
 
 // Most names of a zone disappear at once, as with a wrong filter. The webhook blocks the deletions, logs why, and applies other changes.
 func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
@@ -24,7 +32,7 @@ func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
 		dns.answers("ship-29", "A", hub4)
 		s.settle()
 
-		s.remove(fleet)
+		s.apply(fleet.withoutHosts())
 		s.logged(s.webhook.Part, s.zone, "maxDeleteShare")
 		s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 		dns.answers("later", "A", hub4)
@@ -75,4 +83,42 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 	s.settle()
 	dns.answersNow("shop0", "A", hub4)
 	s.checkRunning()
+}
+
+// All previews are deleted at once. They wait longer, also across a restart, but nobody is paged.
+func TestShortLivedNamesNeedNoPerson(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t) // the restart is no ordinary one: the pod has another name
+	dns := bind(s)
+	s.allow("spokedns-webhook", `
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
+	c := setup{
+		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
+		options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: 1s, keepAddresses: 1h}\n",
+	}
+	previews := thirtyHosts("preview")
+	s.apply(previews, shopIngress())
+	leader := s.startPod(podName, c)
+	dns.answers("preview29", "A", hub4)
+	leader.dns.Stop()
+	leader.webhook.Stop()
+	s.awaitLeader(s.startPod("b", c), gaugeLeading)
+
+	s.remove(previews)
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
+		out, err := s.confirm(s.shared.identity.webhook, strings.NewReader("n\n")) // it only fails if a name needs the confirmation
+		if err != nil || !strings.Contains(out, "\n"+s.name("preview0")) {
+			return fmt.Errorf("got %w:\n%s", err, out)
+		}
+		return nil
+	}))
+	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
+	dns.answers("later", "A", hub4)
+	dns.answersNow("preview0", "A", hub4)
+	alerttest.Watch(t, "webhook", "SpokednsDeletionsRefused", s.webhook.Status).Silent()
+
+	if out, err := s.confirm(s.shared.identity.webhook, nil, "--yes"); err != nil {
+		t.Fatalf("got %v:\n%s", err, out)
+	}
+	dns.awaitNoRecords("preview0", "A")
 }

@@ -283,7 +283,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	}
 	s.settle()
 
-	b.remove(big)
+	b.apply(big.withoutHosts())
 	s.logged(s.webhook.Part, "refused to delete many records at once", b.ns)
 	a.remove(gone)
 	dns.awaitNoRecords("gone", "A")

@@ -198,7 +198,8 @@ func (s *spoke) raisesDeletionLimit() {
 	defer client.stopAndExpectNoFailures()
 	s.run("kubectl -n dns create ingress many --class=public --rule=n{1..30}.example.org/=web:80")
 	s.awaitAddress("n30.example.org", hub)
-	s.kubectlInNamespace("delete", "ingress/many")
+	const loseHosts = `--patch={"spec": {"rules": [{"host": "www.example.org"}]}}` // a deletion would make the names short-lived
+	s.kubectlInNamespace("patch", "ingress/many", loseHosts)
 	s.awaitOutput("DeletionsRefused", "get", "events")
 	s.runDocumented(runbook, `\$ (kubectl .* logs .*)`)
 	s.expectAnswer(s.bind.Addr, "n30.example.org", hub)
@@ -209,7 +210,7 @@ func (s *spoke) raisesDeletionLimit() {
 
 	s.run("kubectl -n dns create ingress more --class=public --rule=n{1..30}.example.org/=web:80")
 	s.awaitAddress("n30.example.org", hub)
-	s.kubectlInNamespace("delete", "ingress/more")
+	s.kubectlInNamespace("patch", "ingress/more", loseHosts)
 	limitSetting := s.documented(runbook, "set `rails.(\\w+)` to `1`") // maxDeleteShare
 	s.upgrade(replace("rails: {", "rails: {"+limitSetting+": 1, "))
 	s.awaitDeleted("n30.example.org")

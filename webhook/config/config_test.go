@@ -91,7 +91,7 @@ func TestDecodeReadsEverySetting(t *testing.T) {
 	want := &config.File{
 		Views: []config.View{{
 			View: policy.View{
-				Name: "public", Zones: []string{"example.org"}, TTL: 5 * time.Minute,
+				Name: "public", Zones: []string{"example.org"}, TTL: 5 * time.Minute, Addresses: policy.OnlyPublic(), HasDefaultAddresses: true,
 				Rules: []policy.Rule{
 					{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop},
 					{Match: policy.Match{

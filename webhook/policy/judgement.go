@@ -107,8 +107,11 @@ func (r *run) typosOf(c *claim.Claim) (all []typo) {
 func (r *run) findTypos(meant ruleedit.Condition) (all []typo) {
 	objects := &inventory{r.policy, r.facts.Claims}
 	for _, selection := range r.policy.selections {
+		if selection.Action == string(Drop) || slices.Contains(selection.Conditions, meant) {
+			continue
+		}
 		for i, c := range selection.Conditions {
-			if c.Field != meant.Field || selection.Action == string(Drop) || !spelling.IsTypo(c.Value, meant.Value) {
+			if c.Field != meant.Field || !spelling.IsTypo(c.Value, meant.Value) {
 				continue
 			}
 			only, corrected := selection, selection

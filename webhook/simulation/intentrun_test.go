@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"reflect"
+	"regexp"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	core "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/stored"
 )
 
 // electionTime is how long a standby replica needs at most to become the leader.
@@ -118,6 +120,7 @@ func (r *intentRun) executeStep(ctx context.Context, step intent) {
 
 // apply changes the objects, the configuration and the flags of external-dns.
 func (r *intentRun) apply(ctx context.Context, before, after spec) {
+	r.leader().makeNamesLasting()
 	r.locked(r.expect)
 	r.changedAt = r.elapsed()
 	r.setWorld(r.intents.world(after))
@@ -131,6 +134,14 @@ func (r *intentRun) apply(ctx context.Context, before, after spec) {
 			mustSucceed(webhook.Use(ctx, r.file(r.Config), reuseBackends))
 		}
 	}
+}
+
+// makeNamesLasting has the effect of a week without changes. Short-lived names need no confirmation, so ordinary work and slips test them.
+func (webhook *replica) makeNamesLasting() {
+	parts := webhook.Current().Provider().StoredState()
+	state := must(stored.Save(parts))
+	state["restore"] = regexp.MustCompile(`,"young":\[.*\]`).ReplaceAll(state["restore"], nil)
+	mustSucceed(state.Restore(parts, stored.Standby))
 }
 
 // replacePods restarts external-dns and all webhooks with other flags.

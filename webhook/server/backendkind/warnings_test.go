@@ -24,25 +24,28 @@ func TestPublicZonesGetNoPrivateAddress(t *testing.T) {
 		warned   = "with a warning"
 	)
 	for view, want := range map[string]string{
-		"name: public, backend: {memory: {}}":                                 warned,
-		"name: public, backend: {memory: {}}, rules: []":                      warned,
-		"name: public, backend: {memory: {}}, rules: [{action: keep}]":        always,
-		"name: public, backend: {memory: {}}, addresses: public":              never,
-		"name: main, backend: {memory: {}}":                                   always,
-		"name: main, backend: {route53: {zoneType: public}}":                  never,
-		"name: main, backend: {route53: {zoneType: private}}":                 always,
-		"name: main, backend: {clouddns: {projects: [dns-1234]}}":             ifPublic,
-		"name: internal, backend: {clouddns: {projects: [dns-1234]}}":         ifPublic,
-		"name: main, backend: {clouddns: {visibility: private}}":              always,
-		"name: main, backend: {route53: {}}":                                  ifPublic,
-		"name: main, backend: {chain: {provider: cloudflare}}":                never,
-		"name: main, backend: {chain: {provider: ovh}}":                       never,
-		"name: main, backend: {chain: {provider: pihole}}":                    always,
-		"name: main, backend: {" + azure + "''}}":                             ifPublic,
-		"name: main, backend: {clouddns: {visibility: public}}":               never,
-		"name: main, backend: {" + azure + "public}}":                         never,
-		"name: main, backend: {" + azure + "private}}":                        always,
-		"name: main, backend: {" + azure + "public}}, addresses: [0.0.0.0/0]": always,
+		"name: public, backend: {memory: {}}":                                          never,
+		"name: public, backend: {memory: {}}, rules: []":                               never,
+		"name: public, backend: {memory: {}}, rules: [{action: keep}]":                 never,
+		"name: public, backend: {memory: {}}, addresses: public":                       never,
+		"name: public, backend: {file: {directory: /z, localServer: ns.*}}":            warned,
+		"name: public, backend: {route53: {zoneType: private}}":                        warned,
+		"name: public, backend: {memory: {}}, rules: [{action: rewrite, target: lan}]": always,
+		"name: main, backend: {memory: {}}":                                            always,
+		"name: main, backend: {route53: {zoneType: public}}":                           never,
+		"name: main, backend: {route53: {zoneType: private}}":                          always,
+		"name: main, backend: {clouddns: {projects: [dns-1234]}}":                      ifPublic,
+		"name: internal, backend: {clouddns: {projects: [dns-1234]}}":                  ifPublic,
+		"name: main, backend: {clouddns: {visibility: private}}":                       always,
+		"name: main, backend: {route53: {}}":                                           ifPublic,
+		"name: main, backend: {chain: {provider: cloudflare}}":                         never,
+		"name: main, backend: {chain: {provider: ovh}}":                                never,
+		"name: main, backend: {chain: {provider: pihole}}":                             always,
+		"name: main, backend: {" + azure + "''}}":                                      ifPublic,
+		"name: main, backend: {clouddns: {visibility: public}}":                        never,
+		"name: main, backend: {" + azure + "public}}":                                  never,
+		"name: main, backend: {" + azure + "private}}":                                 always,
+		"name: main, backend: {" + azure + "public}}, addresses: [0.0.0.0/0]":          always,
 
 		gandi:                                    never,
 		gandi + ", addresses: [public, private]": always,
@@ -51,8 +54,8 @@ func TestPublicZonesGetNoPrivateAddress(t *testing.T) {
 		gandi + byClass + ", {action: rewrite, target: firewall}]":  never,
 		gandi + byClass + ", {action: rewrite, target: custom-ip}]": always,
 	} {
-		const targets = "targets: {firewall: {static: [203.0.113.10]}, custom-ip: {static: [203.0.113.10]}, site: {wanIP: {}}}\n" +
-			"kubernetes: {enabled: true}\n"
+		const targets = "targets: {firewall: {static: [203.0.113.10]}, custom-ip: {static: [203.0.113.10]}, site: {wanIP: {}}, " +
+			"lan: {static: [10.0.0.1]}}\nkubernetes: {enabled: true}\n"
 		f, err := config.Decode("config", []byte(targets+"views: [{zones: [example.org], "+view+"}]"), backendkind.All())
 		if err != nil {
 			t.Fatalf("%s: %v", view, err)

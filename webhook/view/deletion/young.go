@@ -96,6 +96,7 @@ func (t *Tracker) Young(now time.Time) []Young {
 func (t *Tracker) RestoreYoung(all []Young) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.young = youngRecords{}
 	for _, batch := range all {
 		for i := range batch.Records.len() {
 			t.young.set(batch.View, batch.Records.at(i), batch.Hour)
