@@ -79,6 +79,7 @@ func (p *Provider) EarlierRules() []ruleedit.Rule {
 // editMonitor compares the rules of one configuration with the earlier ones.
 type editMonitor struct {
 	rules     *policy.Policy
+	views     *zones.Views
 	limit     limit.Limit
 	earlier   *ruleEdits
 	deletions *deletion.Tracker
@@ -150,7 +151,18 @@ func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, sna
 func (m *editMonitor) problems() (all []problem.Problem) {
 	_, dangling := m.earlier.get()
 	for _, d := range dangling {
-		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: d.String(), Cause: d.Problem()})
+		message := d.String()
+		if m.emptiesLocalView(d) {
+			message = d.Effect() + ", except in the own name server of a new pod: " + d.Remedy()
+		}
+		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: message, Cause: d.Problem()})
 	}
 	return slices.Compact(all)
+}
+
+// emptiesLocalView reports whether a new replica lacks the names of an edit: former filters and targets cannot be applied.
+func (m *editMonitor) emptiesLocalView(edit ruleedit.Dangling) bool {
+	return slices.ContainsFunc(m.views.All, func(v *zones.View) bool {
+		return v.Local && (edit.IsOfFilters() || edit.IsOfTarget() && edit.Rule.View == v.Name)
+	})
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/view/write"
-	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // viewScope is the set of views that an Apply changes.
@@ -92,10 +91,7 @@ func (p *Provider) LacksHeldNames(ofLeader []string) error {
 	}
 	_, dangling := p.ruleEdits.get()
 	for _, edit := range dangling {
-		isEmptied := func(v *zones.View) bool {
-			return v.Local && (edit.IsOfFilters() || edit.IsOfTarget() && edit.Rule.View == v.Name)
-		}
-		if slices.ContainsFunc(p.zones.Views.All, isEmptied) {
+		if p.edits.emptiesLocalView(edit) {
 			return fmt.Errorf("%s, %s", edit.Problem(), advice)
 		}
 	}

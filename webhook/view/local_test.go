@@ -3,6 +3,8 @@ package view_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -72,6 +74,24 @@ func TestAReplicaWithoutARequestedZoneDoesNotReplaceTheLeader(t *testing.T) {
 	for zone, lacksNames := range map[string]bool{"example.org": false, "unused.example": false, "example.net": true} {
 		if err := dns.rig.LacksHeldNames([]string{zone}); (err != nil) != lacksNames {
 			t.Errorf("if the leader has the zone %s, the error is %v", zone, err)
+		}
+	}
+}
+
+func TestTheReportOfAMistypedFilterPromisesNoRecordsInALocalView(t *testing.T) {
+	for _, isLocal := range []bool{false, true} {
+		s := one()
+		s.change = func(c *view.Config) { c.Views[0].Local = isLocal }
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+		dns.setObjects([]object{ingressFor("nginx", "wiki.example.org")})
+		for _, class := range []string{"nginx", "ngnix"} {
+			s.filters.IngressClasses = []string{class}
+			dns.configure(t, s)
+			dns.synchronize(t)
+		}
+		got := fmt.Sprint(dns.rig.Problems())
+		if !strings.Contains(got, "keep their records") || strings.Contains(got, "except in the own name server") != isLocal {
+			t.Errorf("local: %t: got %s", isLocal, got)
 		}
 	}
 }

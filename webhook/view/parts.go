@@ -64,7 +64,7 @@ func (p *Provider) connectWriting() {
 		},
 	}
 	p.edits = &editMonitor{
-		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, save: c.Save,
+		rules: c.Policy, views: views, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, save: c.Save,
 	}
 	p.facts = &factSource{
 		config: c, views: views, edits: p.edits, confirmed: &p.confirmed, tenures: &p.tenures, restore: &p.restore, deletions: p.deletions,

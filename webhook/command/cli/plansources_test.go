@@ -24,7 +24,7 @@ spec:
   routes:
     - match: ` + hostRule + "\n"
 	www := ingressOf("a/www", noAnnotations, "nginx")
-	keepAll := viewWith("rules: [{action: keep}]") // without rules, a public view gets a warning
+	keepAll := "views: [{name: main, zones: [example.org], backend: {memory: {}}}]\n" // a public view gets a warning
 	checkPullRequests(t, map[string]pullRequest{
 		"RouteGroup": {
 			changed: www + routeGroup,
