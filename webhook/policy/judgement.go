@@ -17,6 +17,21 @@ import (
 
 // withoutOwnJudgement returns a finding that keeps the record until a user decides, if nothing but such a judgement is against it.
 func (rv *review) withoutOwnJudgement(found retention.Finding) retention.Finding {
+	if found.HasMoved { // external-dns does not update the ownership record if an object is replaced by one with the same address
+		for _, req := range rv.inView.requests {
+			ruling := req.ruling(rv.record.Type)
+			mayBeItsRecord := ruling.Ground == retention.Dropped || includes(slices.Concat(req.targets, req.rewrittenValues()), rv.record.Values)
+			if req.refused || ruling.Result != retention.Excluded || !mayBeItsRecord {
+				continue
+			}
+			ofSuccessor := rv.withoutOwnJudgement(retention.Finding{
+				Cause: retention.ExcludedByRule, Ground: ruling.Ground, Reason: ruling.Reason, Object: req.claim.Ref, Drops: req.drops(),
+			})
+			if ofSuccessor.Ground == retention.Presumed {
+				return ofSuccessor
+			}
+		}
+	}
 	mayGo := found.MustGo() && found.Ground != retention.Revoked || found.Cause == retention.NotSelected
 	if !mayGo || found.Suspicion != "" || rv.host.run.isLocal(rv.record.View) {
 		return found

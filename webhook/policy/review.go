@@ -76,18 +76,13 @@ func (rv *review) finding() retention.Finding {
 	}
 	found := retention.Decide(rv.record, objects)
 	found.Suspicion = rv.host.run.suspicionOf(found)
-	found.IsObjectDeleted = found.Cause == retention.NoObjectLeft && !found.AwaitsRestore() && rv.host.run.isDeleted(rv.record.Object)
-	return found
-}
-
-// isDeleted reports whether the webhook watches the kind of an object, and knows that the object has been deleted.
-func (r *run) isDeleted(object claim.Ref) bool {
-	if r.facts.Claims == nil {
-		return false
+	if claims := rv.host.run.facts.Claims; found.Cause == retention.NoObjectLeft && !found.AwaitsRestore() && claims != nil {
+		isWatched, _ := claims.Watched(rv.record.Object.Kind)
+		c := claims.ByRef(rv.record.Object)
+		found.IsObjectDeleted = isWatched && (c == nil || c.IsTerminating)
+		found.IsRenamed = c != nil && len(c.Hosts) > 0 && !c.Requests(rv.host.name)
 	}
-	isWatched, _ := r.facts.Claims.Watched(object.Kind)
-	c := r.facts.Claims.ByRef(object)
-	return isWatched && (c == nil || c.IsTerminating)
+	return found
 }
 
 // inactiveRequests returns the objects that have no effect on what is published, but may keep an existing record: those that are filtered

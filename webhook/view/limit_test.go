@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -199,5 +200,60 @@ func TestOurOwnJudgementDelaysNoOtherDeletion(t *testing.T) {
 		s.expect("a0", noAddress, "10.1.0.1")
 		s.expect("a1", "10.1.0.1", "10.1.0.1")
 		s.expect("a2", noAddress, noAddress)
+	})
+}
+
+func withDefaultAddresses(c *setup) {
+	c.views[0].Rules, c.views[0].Addresses, c.views[0].HasDefaultAddresses = nil, policy.OnlyPublic(), true
+}
+
+func TestOurOwnJudgementDoesNotKeepWhatAnEditHasPublished(t *testing.T) {
+	for name, edits := range map[string][2]func(*setup){
+		"a default":      {withDefaultAddresses, func(c *setup) { c.views[0].Rules = nil }},
+		"a future class": {publishingClasses("publik"), publishingClasses("publik", "public")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withInterruptions(t, func(_ *testing.T, s *spoke, edit func(func(*setup)), interrupt func()) {
+				edit(edits[0])
+				s.request(ingressesOf("a", 4)...)
+				edit(edits[1])
+				interrupt()
+				edit(edits[0])
+				s.expect("a0", noAddress, "10.1.0.1")
+				s.expectProblems()
+			})
+		})
+	}
+}
+
+// The ownership record names an Ingress that another one has replaced.
+func TestOurOwnJudgementKeepsTheRecordOfAReplacedObject(t *testing.T) {
+	for _, doubtful := range []func(*setup){withDefaultAddresses, publishingClasses("pubilc")} {
+		synctest.Test(t, func(t *testing.T) {
+			s := withLimit(t, func(c *setup) { c.views[0].Rules = nil })
+			s.request(ingressesOf("former", 1)...)
+			s.webhook, s.edit = view.Switch{}, doubtful
+			s.reload()
+			s.request("a public former0 10.1.0.1")
+			s.expect("former0", "10.1.0.1", "10.1.0.1")
+			s.expectSuspicious(1)
+		})
+	}
+}
+
+func TestAPreviewCanGetANewHostForEachCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		s.requestLasting(ingressesOf("a", 4)...)
+		lasting := s.objects
+		for commit := range 20 {
+			preview := ingressFor("public", fmt.Sprintf("c%d.example.org", commit))
+			preview.claim.Name = "preview"
+			preview.endpoints[0].Labels["resource"] = preview.claim.Ref.String()
+			s.setObjects(append(slices.Clip(lasting), preview))
+			runSpokes(30*time.Second, s)
+			s.expectSuspicious(0)
+		}
+		s.expect("c17", noAddress, noAddress)
 	})
 }

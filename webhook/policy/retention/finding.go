@@ -21,6 +21,7 @@ type Finding struct {
 	AwaitedUntil    time.Time // until when the record waits for a restore of its object, beyond the delay of its Cause; or zero
 	Drops           Drops     // of Object, if the Cause is ExcludedByRule
 	IsObjectDeleted bool      // the Cause is NoObjectLeft, and the object for which the record was published has been deleted
+	IsRenamed       bool      // the Cause is NoObjectLeft, and that object has other hosts now
 	IsUndropped     bool      // see Object.IsUndropped
 }
 

@@ -44,7 +44,7 @@ func (r *review) describe(d *Candidate) limit.Deletion {
 		Key: backend.Key{Name: d.Name, Type: d.Type, SetID: d.SetID}, Owner: d.owner, Namespace: ownership.Namespace(d.object),
 		RRsets: len(d.types), Since: d.since, IsYoung: r.young.has(d.Key, d.since), IsLimited: d.isLimited(), IsDelayed: v.IsDelayed(),
 		IsEarly: v.wasJustFilteredOut() || d.finding.AwaitsRestore(), IsIntended: d.isIntended,
-		IsBlocked: d.blockedShare > 0, LimitedAt: d.limitedAt,
+		IsBlocked: d.blockedShare > 0, LimitedAt: d.limitedAt, IsRenamed: d.finding.IsRenamed,
 	}
 	switch f := &d.finding; {
 	case f.MustGo() && f.Drops.IsByAnnotation(): // these form their own exclusion, so that a user's change passes beside a mistake

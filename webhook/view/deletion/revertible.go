@@ -35,6 +35,8 @@ type Publication struct {
 	Zone string `json:"zone"`
 	Edit
 	Hashes Hashes `json:"hashes,omitempty"`
+	// IsExact is false for a publication of version 0.9, which has all new names of its hour. It only counts for the revert of its edit.
+	IsExact bool `json:"exact,omitempty"`
 }
 
 // NoteConfiguration stores which configuration a synchronization has.
@@ -59,7 +61,7 @@ func (t *Tracker) NotePublished(view, zone string, edit Edit, created []Key) {
 	switch {
 	case i < 0:
 		i = len(r.Published)
-		r.Published = append(r.Published, Publication{View: view, Zone: zone, Edit: edit})
+		r.Published = append(r.Published, Publication{View: view, Zone: zone, Edit: edit, IsExact: true})
 	case len(r.Published[i].Hashes) == 0: // the publication already stands for the whole zone
 		return
 	}
@@ -89,12 +91,12 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 	for _, p := range r.revertible.Published {
 		mayBeItsView := p.View == zone.View.Name || r.mayBeRenamed(p.View)
 		isOfCurrentConfiguration := p.ChangedAt.Equal(r.revertible.ChangedAt)
-		if p.Zone != zone.Zone || !mayBeItsView || isOfCurrentConfiguration {
+		if p.Zone != zone.Zone || !mayBeItsView || isOfCurrentConfiguration || !p.IsExact && p.Previous != r.revertible.Configuration {
 			continue
 		}
 		for _, d := range candidates {
-			isWithdrawn := (d.finding.Cause == retention.ExcludedByRule || d.isFilteredOut()) && d.finding.Suspicion == ""
-			if isWithdrawn && p.Hashes.has(d.Key) {
+			isSuspicious := d.finding.Suspicion != "" && (d.finding.Ground != retention.Presumed || !p.IsExact)
+			if (d.finding.Cause == retention.ExcludedByRule || d.isFilteredOut()) && !isSuspicious && p.Hashes.has(d.Key) {
 				d.markIntended()
 			}
 		}

@@ -1,6 +1,7 @@
 package deletion
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -251,6 +252,23 @@ func TestAStoredBlockWithoutHashesAppliesToItsWholeNamespace(t *testing.T) {
 		s.synchronize(t, "gg")
 		if got := s.reviewed[1].Action; got != c.want {
 			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
+
+func TestAPublicationOfVersion09OnlyCountsForItsRevert(t *testing.T) {
+	for configuration, want := range map[string]string{"a": "DDDDDD", "c": "BBBBBB"} {
+		s := play(t, "load b")
+		var stored Revertible
+		const text = `{"configuration":"b","previous":"a","changedAt":"2030-01-01T00:00:00Z",` +
+			`"published":[{"view":"public","zone":"example.org","changedAt":"2030-01-01T00:00:00Z","previous":"a"}]}`
+		if err := json.Unmarshal([]byte(text), &stored); err != nil {
+			t.Fatal(err)
+		}
+		s.RestoreRevertible(stored)
+		s.NoteConfiguration(configuration, s.in.Now)
+		if s.synchronize(t, "xxxxxx"); s.actions() != want {
+			t.Errorf("with the configuration %s: got %s, want %s", configuration, s.actions(), want)
 		}
 	}
 }

@@ -36,6 +36,7 @@ type Deletion struct {
 	Since            time.Time // when it got its Kind
 
 	IsYoung    bool // this cluster has created it within the last week
+	IsRenamed  bool // its object has other hosts now. If it is young, as in a preview for each commit, it is only a loss for Gap
 	IsLimited  bool // it is going to be deleted, unless it is blocked
 	IsEarly    bool // it may still turn out to be requested, so it does not count yet
 	IsDelayed  bool // its delay has not ended
@@ -106,7 +107,8 @@ func (s State) withLosses(in Input) State {
 	losses := map[backend.Key]Deletion{}
 	if in.Now.Sub(s.lastLoss) < Gap {
 		for _, d := range slices.AppendSeq(slices.Clip(in.Deleted), maps.Values(s.losses)) {
-			if d.isLost = true; d.IsLoss() && !in.IsRequested(d.Key) {
+			hasExpired := d.IsYoung && d.IsRenamed && in.Now.Sub(d.Since) >= Gap
+			if d.isLost = true; d.IsLoss() && !hasExpired && !in.IsRequested(d.Key) {
 				losses[d.Key] = d
 			}
 		}
