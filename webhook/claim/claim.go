@@ -105,7 +105,7 @@ type Claim struct {
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
 	Annotations    map[string]string // the object's annotations that rules and overrides use
-	// Ignored has further labels and annotations, in which users may have made a mistake. No decision reads them. It is nil unless
+	// Ignored has further labels and annotations, in which users may have made a mistake. No rule reads them. It is nil unless
 	// watch.Keep.Ignored selects some.
 	Ignored *Metadata
 	// SpecHosts are the host names in the spec of an object whose annotations may hide them from external-dns, sorted. No decision reads

@@ -110,6 +110,7 @@ func (f Former) Publishes(viewName, name, typ, requester string) bool {
 		if req.refused || inView.refused || req.selection != selected || inView.ruling(retention.TypeGroup(typ)).Result == retention.Excluded {
 			return false
 		}
-		return !req.claim.LacksAddress(name) || inView.possibleOutcomes(nil)[0].evenWithoutAddress
+		neverGetsAddress := req.claim.LacksAddress(name) && !req.claim.Awaits(name)
+		return !neverGetsAddress || inView.possibleOutcomes(nil)[0].evenWithoutAddress
 	})
 }

@@ -135,11 +135,6 @@ func (in *inventory) Values(field string) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// fieldsWithValues returns the fields for which valuesOf has a result.
-func fieldsWithValues() []string {
-	return []string{"namespaces", "ingressClasses", "gatewayClasses", "labels", "labelFilter", "annotations", "annotationFilter", "gateways"}
-}
-
 // valuesOf returns values of a field of Match that select an object.
 func valuesOf(c *claim.Claim, field string) (values []string) {
 	switch field {

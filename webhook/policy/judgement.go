@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -85,56 +86,88 @@ func (rv *review) typoBehind(found retention.Finding) string {
 	if c == nil {
 		return ""
 	}
-	req := &request{claim: c, targets: c.TargetsOf(name)}
-	for _, typo := range r.typosOf(c) {
+	req := &request{claim: withIgnoredMetadata(c), targets: c.TargetsOf(name)}
+	for _, selection := range r.policy.selections {
+		isOfView := selection.View == rv.record.View && selection.Action != string(Drop)
+		if isByRule && !isOfView || !isByRule && selection.View != "" {
+			continue
+		}
 		matchesNow := func(earlier rule) bool { return earlier.certainlyMatchesRequest(req, name) }
-		isReached := typo.Rule.View == rv.record.View && !slices.ContainsFunc(rv.inView.view.rules[:typo.Rule.Index+1], matchesNow)
-		if (isByRule && isReached || !isByRule && typo.IsOfFilters()) && typo.selectsIfCorrected(req, name) {
-			return typo.Problem() + ", so the objects that it would select keep their records: " + typo.Remedy()
+		corrected, first := r.withoutTypos(selection, req.claim, name)
+		if first != nil && matcherOf(corrected)(req, name) &&
+			(!isByRule || !slices.ContainsFunc(rv.inView.view.rules[:selection.Index+1], matchesNow)) {
+			return first.Problem() + ", so the objects that it would select keep their records: " + first.Remedy()
 		}
 	}
 	return ""
 }
 
-// typo is a value of a rule or filter that selects no object, but would after a slight correction.
-type typo struct {
-	ruleedit.Dangling
-	selectsIfCorrected func(req *request, host string) bool
-}
-
-// typosOf returns the values in publishing rules and in filters that look like typing errors for what an object has.
-func (r *run) typosOf(c *claim.Claim) (all []typo) {
-	for _, field := range fieldsWithValues() {
-		for _, value := range valuesOf(c, field) {
-			meant := ruleedit.Condition{Field: field, Value: value}
-			if _, isKnown := r.typos[meant]; !isKnown {
-				if r.typos == nil {
-					r.typos = map[ruleedit.Condition][]typo{}
-				}
-				r.typos[meant] = r.findTypos(meant)
-			}
-			all = append(all, r.typos[meant]...)
-		}
+// withIgnoredMetadata returns a claim that also has the labels and annotations whose keys only resemble those in rules.
+func withIgnoredMetadata(c *claim.Claim) *claim.Claim {
+	if c.Ignored == nil {
+		return c
 	}
-	return all
+	complete := *c
+	complete.Labels, complete.Annotations = map[string]string{}, map[string]string{}
+	for _, m := range []claim.Metadata{*c.Ignored, {Labels: c.Labels, Annotations: c.Annotations}} {
+		maps.Copy(complete.Labels, m.Labels)
+		maps.Copy(complete.Annotations, m.Annotations)
+	}
+	return &complete
 }
 
-func (r *run) findTypos(meant ruleedit.Condition) (all []typo) {
-	objects := &inventory{r.policy, r.facts.Claims}
-	for _, selection := range r.policy.selections {
-		if selection.Action == string(Drop) || slices.Contains(selection.Conditions, meant) {
-			continue
+// withoutTypos corrects the values of a selection that select no object, and only differ by a typing error from what one object has.
+// first is nil if there is none.
+func (r *run) withoutTypos(selection ruleedit.Rule, c *claim.Claim, host string) (corrected ruleedit.Rule, first *ruleedit.Dangling) {
+	corrected = selection
+	for i, condition := range selection.Conditions {
+		values := valuesOf(c, condition.Field)
+		if condition.Field == "hosts" {
+			values = []string{spelledLike(host, condition.Value)}
 		}
-		for i, c := range selection.Conditions {
-			if c.Field != meant.Field || !spelling.IsTypo(c.Value, meant.Value) {
+		for _, meant := range values {
+			if !spelling.IsTypo(condition.Value, meant) || slices.Contains(selection.Values(condition.Field), meant) ||
+				r.selectsAny(selection, condition) {
 				continue
 			}
-			only, corrected := selection, selection
-			only.Conditions, corrected.Conditions = []ruleedit.Condition{c}, slices.Clone(selection.Conditions)
-			if corrected.Conditions[i] = meant; !objects.Selects(only) {
-				all = append(all, typo{ruleedit.Dangling{Rule: selection, Condition: c, Closest: meant.Value}, matcherOf(corrected)})
+			if first == nil {
+				first = &ruleedit.Dangling{Rule: selection, Condition: condition, Closest: meant}
+				corrected.Conditions = slices.Clone(selection.Conditions)
 			}
+			corrected.Conditions[i].Value = meant
 		}
 	}
-	return all
+	return corrected, first
+}
+
+// spelledLike corrects the typing errors in the labels of a pattern that follow its last *, by those of a host.
+func spelledLike(host, pattern string) string {
+	labels, ofHost := strings.Split(pattern, "."), strings.Split(host, ".")
+	for i := 1; i <= min(len(labels), len(ofHost)) && !strings.Contains(labels[len(labels)-i], "*"); i++ {
+		if label, meant := &labels[len(labels)-i], ofHost[len(ofHost)-i]; spelling.IsTypo(*label, meant) {
+			*label = meant
+		}
+	}
+	return strings.Join(labels, ".")
+}
+
+// selectsAny reports whether one condition of a selection selects any object.
+func (r *run) selectsAny(selection ruleedit.Rule, c ruleedit.Condition) bool {
+	key := conditionIn{selection.View, c}
+	selects, isKnown := r.selecting[key]
+	if !isKnown {
+		if r.selecting == nil {
+			r.selecting = map[conditionIn]bool{}
+		}
+		selection.Conditions = []ruleedit.Condition{c}
+		selects = (&inventory{r.policy, r.facts.Claims}).Selects(selection)
+		r.selecting[key] = selects
+	}
+	return selects
+}
+
+// conditionIn is a condition in the rules of a view, or in the filters.
+type conditionIn struct {
+	view string
+	ruleedit.Condition
 }

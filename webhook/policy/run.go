@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
 // run is the state of one call of Adjust, or of a Parts: the facts, and the lookups that are kept for all hosts.
@@ -14,14 +13,14 @@ type run struct {
 	danglingEdits []danglingEdit // the names that these edits would change are held
 
 	grants       grants
-	suggestions  map[string]string             // similar classes, by the unknown class
-	sites        map[string]Site               // by target, so that all names get the same addresses
-	objects      map[string]ObjectAddresses    // by target, for the same reason
-	descriptions map[described]description     // nil until it is needed
-	unreadable   map[string]string             // why objects cannot be read, by kind; only if rules include objects without an address
-	addresses    map[namespacedAddress]bool    // of all objects; nil until they are needed
-	typos        map[ruleedit.Condition][]typo // by the value that is probably meant; nil until they are needed
-	standings    standings                     // what Parts.Owners needs of the decisions so far
+	suggestions  map[string]string          // similar classes, by the unknown class
+	sites        map[string]Site            // by target, so that all names get the same addresses
+	objects      map[string]ObjectAddresses // by target, for the same reason
+	descriptions map[described]description  // nil until it is needed
+	unreadable   map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
+	addresses    map[namespacedAddress]bool // of all objects; nil until they are needed
+	selecting    map[conditionIn]bool       // whether a condition selects any object; nil until it is needed
+	standings    standings                  // what Parts.Owners needs of the decisions so far
 }
 
 func newRun(p *Policy, f Facts) *run {

@@ -257,3 +257,21 @@ func TestAPreviewCanGetANewHostForEachCommit(t *testing.T) {
 		s.expect("c17", noAddress, noAddress)
 	})
 }
+
+// The former rules would have published the names, too, as soon as their objects have an address.
+func TestNamesThatAnEditOnlyPublishesEarlierAreNotExempt(t *testing.T) {
+	withInterruptions(t, func(_ *testing.T, s *spoke, edit func(func(*setup)), interrupt func()) {
+		edit(func(c *setup) { c.views[0].Rules[0].EvenWithoutAddress = true })
+		interrupt()
+		var waiting []object
+		for i := range 4 {
+			o := ingressFor("public", fmt.Sprintf("a%d.example.org", i)).withoutAddress()
+			o.claim.WithoutAddress = o.claim.Hosts
+			waiting = append(waiting, o)
+		}
+		s.setObjects(waiting)
+		runSpokes(time.Minute, s)
+		edit(func(c *setup) { c.views[0].Rules = []policy.Rule{{Action: policy.Drop}} })
+		s.expect("a0", hubAddress, noAddress)
+	})
+}

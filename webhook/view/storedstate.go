@@ -22,7 +22,7 @@ func (p *Provider) StoredState() []stored.Part {
 		stored.Of("yielded", p.yields.Stored, p.yields.Restore, stored.Plan, stored.Diagnosis),
 		stored.Of("proxied", p.proxied.toStore, p.proxied.restore, stored.Plan, stored.Diagnosis),
 		stored.Of("silentClusters", p.monitors.Silences, p.monitors.Restore),
-		stored.Of("restore", p.sinceInstallation, p.resumeInstallation, stored.Standby),
+		stored.Of("restore", p.sinceInstallation, p.resumeInstallation, stored.Standby, stored.Plan),
 	)
 }
 
@@ -39,19 +39,16 @@ func (p *Provider) sinceInstallation() installation {
 	if ends.IsZero() {
 		return installation{}
 	}
-	return installation{p.config.leaseUID(), ends.UTC(), p.deletions.Young(time.Now())}
+	current := installation{RestoreEnds: ends.UTC(), Young: p.deletions.Young(time.Now())}
+	if p.config.LeaseUID != nil {
+		current.Lease = p.config.LeaseUID()
+	}
+	return current
 }
 
 func (p *Provider) resumeInstallation(before installation) {
-	if before.Lease == p.config.leaseUID() {
+	if p.config.LeaseUID == nil || before.Lease == p.config.LeaseUID() {
 		p.restore.resume(before.RestoreEnds)
 		p.deletions.RestoreYoung(before.Young)
 	}
-}
-
-func (c *Config) leaseUID() string {
-	if c.LeaseUID == nil {
-		return ""
-	}
-	return c.LeaseUID()
 }

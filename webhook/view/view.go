@@ -92,7 +92,7 @@ type Config struct {
 	DeleteAfter time.Duration
 	// AssumesAges is policy.Facts.AssumesAges.
 	AssumesAges bool
-	// LeaseUID returns the UID of the Lease that has the StoredState. nil: there is none.
+	// LeaseUID returns the UID of the Lease that has the StoredState. nil: this process stores nothing, as in a plan.
 	LeaseUID func() string
 	// AwaitsRestore keeps the names of absent objects for RestoreTime after the first synchronization, unless a restart continues it.
 	AwaitsRestore bool
