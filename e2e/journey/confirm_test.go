@@ -236,7 +236,7 @@ func TestBlocksAndConfirmationsSurviveUpgradeAndRollback(t *testing.T) {
 	}
 
 	run("upgraded-again", "", "1s")
-	block("later", remove)
+	block("later", func(i ingress) { s.apply(i.withoutHosts()) })
 	confirmWith(last)
 	dns.awaitNoRecords("later0", "A")
 }

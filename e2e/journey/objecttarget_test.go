@@ -35,7 +35,7 @@ func (s *site) followingEdge(kind, check string) stack.WebhookConfig {
     verbs: [get, list, watch]`, group, kind))
 
 	config := setup{
-		views:   []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, evenWithoutAddress: true, ttl: 2s}"}},
+		views:   []view{{name: "internal", backend: s.bind(), rules: "- {action: rewrite, target: hub, evenWithoutAddress: true, ttl: 2s}"}},
 		check:   check,
 		options: s.ownership("e2e") + "kubernetes: {kinds: [ingress]}\nrails: {deleteAfter: 0s}\n",
 	}.yaml(s)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -44,6 +46,13 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			for _, host := range []string{"h0", "h49"} {
 				dns.answers(host, "A", "127.0.0.2", "127.0.0.3")
 			}
+
+			// A new installation finds the records, so their names are not short-lived.
+			leader.killProcesses()
+			s.must(s.shared.api.Clientset.CoordinationV1().Leases(s.ns).DeleteCollection(s.ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
+			leader = s.startPod("a", c)
+			s.awaitLeader(leader, gaugeLeading)
+			s.settle()
 
 			s.must(failingHub.Close())
 			dns.answers("h0", "A", "127.0.0.2")
