@@ -108,7 +108,8 @@ func (t *Tracker) Reverted(zoneOf func(view, name string) string, current ...str
 	stored := sync.OnceValue(t.Revertible)
 	return func(view, name, typ, setID string) bool {
 		return slices.ContainsFunc(stored().Published, func(p Publication) bool {
-			return slices.Contains(current, p.Previous) && p.View == view && p.Zone == zoneOf(view, name) && p.Hashes.has(Key{view, name, typ, setID})
+			isUndone := slices.Contains(current, p.Previous)
+			return isUndone && p.View == view && p.Zone == zoneOf(view, name) && p.Hashes.has(Key{view, name, typ, setID})
 		})
 	}
 }

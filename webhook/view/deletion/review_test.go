@@ -227,7 +227,8 @@ func TestDecidedUpTo(t *testing.T) {
 
 func TestOnlyTheFormerConfigurationRevertsAPublication(t *testing.T) {
 	for configuration, want := range map[string]bool{"a": true, "b": false, "c": false} {
-		isReverted := play(t, "load a, load b, publish-first, load "+configuration).Reverted(func(_, _ string) string { return "example.org" }, configuration)
+		s := play(t, "load a, load b, publish-first, load "+configuration)
+		isReverted := s.Reverted(func(_, _ string) string { return "example.org" }, configuration)
 		if first, other := isReverted("public", host(0), "", ""), isReverted("public", host(1), "", ""); first != want || other {
 			t.Errorf("%s: got %t and %t, want %t and false", configuration, first, other, want)
 		}

@@ -157,8 +157,9 @@ func (z *zone) group(counts func(*Deletion) bool, isIncomplete, onlyLasting bool
 func (z *zone) limitShortLived() (areTooMany bool) {
 	var g group
 	for i := range z.all {
-		switch d := &z.all[i]; {
-		case d.IsIntended, d.Kind == ShortLived && z.Now.Sub(d.Since) > z.DeleteAfter, d.IsBlocked && z.Now.Sub(d.Since) > max(Gap, z.DeleteAfter):
+		d := &z.all[i]
+		switch waited := z.Now.Sub(d.Since); {
+		case d.IsIntended, d.Kind == ShortLived && waited > z.DeleteAfter, d.IsBlocked && waited > max(Gap, z.DeleteAfter):
 			g.absent = append(g.absent, d)
 		case d.IsLimited && !d.IsEarly && d.Kind != Incomplete:
 			g.members = append(g.members, d)
