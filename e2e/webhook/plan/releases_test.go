@@ -18,7 +18,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-const configuration = "views: [{name: public, zones: [example.org], backend: {memory: {}}, addresses: [public, private], rules: [{action: keep}]}]\n"
+const configuration = "views: [{name: public, zones: [example.org], backend: {memory: {}}, " +
+	"addresses: [public, private], rules: [{action: keep}]}]\n"
 
 // deployment tells plan the release of external-dns and its flags.
 const deployment = `apiVersion: apps/v1
