@@ -67,17 +67,21 @@ func (c *Controller) desiredInstallOf(fwd *forwarding, cluster fleet.Cluster) de
 		known = evaluatedInstall{c.specifiedInstall(fwd, cluster), maps.Clone(cluster.Labels)}
 		fwd.evaluated[cluster.ID] = known
 	}
-	return known.withoutMove(fwd.clusters[cluster.ID])
+	return known.withoutMove(fwd.clusters[cluster.ID], fwd.object)
 }
 
 // withoutMove refuses another namespace for a cluster that has joined. The move would delete its names first, and corednsconfig usually
 // has no permissions in the other namespace.
-func (d desiredInstall) withoutMove(status *v1alpha1.ClusterStatus) desiredInstall {
+func (d desiredInstall) withoutMove(status *v1alpha1.ClusterStatus, of *v1alpha1.DNSForwarding) desiredInstall {
 	if d.err != nil || d.wish.Subdomain == "" || status == nil || status.ExternalDNS == nil {
 		return d
 	}
 	installed := status.ExternalDNS
 	if installed.Namespace == d.wish.Namespace || installed.Baseline == v1alpha1.BaselineNew || isUninstalling(installed) {
+		return d
+	}
+	hasNotJoined := func(i v1alpha1.Install) bool { return !i.Join && cmp.Or(i.Namespace, v1alpha1.InstallName) == installed.Namespace }
+	if slices.ContainsFunc(of.Spec.ExternalDNS.Installs, hasNotJoined) { // it comes from another install
 		return d
 	}
 	d.err = fmt.Errorf("namespace (joinNamespace in the chart): %q: must be %s, in which the cluster has its external-dns. "+

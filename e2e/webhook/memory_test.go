@@ -88,7 +88,7 @@ func TestAPlanLeavesTheWebhookInItsContainerAlive(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer group.Remove()
-	const views = "views: [{name: public, zones: [example.org], backend: {memory: {}}}]"
+	const views = "views: [{name: public, zones: [example.org], addresses: [public, private], backend: {memory: {}}}]"
 	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: group.Program, ConfigYAML: views, Args: []string{"--no-kubernetes"}})
 	if err != nil {
 		t.Fatal(err)

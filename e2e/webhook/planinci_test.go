@@ -119,10 +119,8 @@ func ciRepository() map[string]string {
   externalDNS: {sources: [ingress], txtOwnerId: one}
   config:
     views:
-      - name: public
-        zones: [example.org]
-        addresses: [public, private]
-        backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}
+      - {name: public, zones: [example.org], addresses: [public, private],
+         backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}}
 `,
 		"apps/shop/shop.yaml": `apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -176,7 +176,7 @@ func TestRefusals(t *testing.T) {
 		isFirst bool
 	}{
 		"0 gggggg, 30 gggggg": {`more than 50% of the records of owner "me", for namespace shop. Example: h0.example.org: gone`, true},
-		"0 xxxxxx, 1 xxxxxx":  {"dropped. The limit is rails.maxDeleteShare. If it is a mistake, revert the edit", true},
+		"0 xxxxxx, 1 xxxxxx":  {"also counts the records that were deleted just before. If it is a mistake, revert the edit", true},
 		"0 ggfggg, 60 ggfggg": {"Example: h2.example.org: filtered", true},
 		"0 ss, 60 ss, 61 ss":  {"2 records in view public, zone example.org, for namespace shop, such as h1.example.org: a typing error", false},
 	} {
