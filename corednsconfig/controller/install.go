@@ -80,7 +80,9 @@ func (d desiredInstall) withoutMove(status *v1alpha1.ClusterStatus, of *v1alpha1
 	if installed.Namespace == d.wish.Namespace || installed.Baseline == v1alpha1.BaselineNew || isUninstalling(installed) {
 		return d
 	}
-	hasNotJoined := func(i v1alpha1.Install) bool { return !i.Join && cmp.Or(i.Namespace, v1alpha1.InstallName) == installed.Namespace }
+	hasNotJoined := func(i v1alpha1.Install) bool {
+		return !i.Join && cmp.Or(i.Namespace, v1alpha1.InstallName) == installed.Namespace
+	}
 	if slices.ContainsFunc(of.Spec.ExternalDNS.Installs, hasNotJoined) { // it comes from another install
 		return d
 	}
