@@ -78,7 +78,7 @@ alerts:
     expr: 'max by (view) (spokedns_names_failing{ {{- $of -}} }) > 0'
     for: 10m
     severity: warning
-    summary: '{{ "{{ $value }}" }} names of view {{ "{{ $labels.view }}" }} have an address that fails its check, or an object without ready endpoints.'
+    summary: '{{ "{{ $value }}" }} names of view {{ "{{ $labels.view }}" }} have an address that fails its check, are on a reserve, or lack ready endpoints.'
   - alert: SpokednsEndpointsRefused
     expr: 'max by (view, reason) (spokedns_endpoints_refused{ {{- $of -}} }) > 0'
     for: 10m
@@ -110,12 +110,12 @@ alerts:
     expr: 'max(spokedns_failover_records_left{ {{- $of -}} }) > 0'
     for: 5m
     severity: warning
-    summary: Some names get the site's new address only with the next synchronization of external-dns.
+    summary: Some names still have a former address of their target.
   - alert: SpokednsFailoverFails
     expr: 'max by (result) (label_replace(spokedns_problems{problem=~"$kinds", {{ $of }}}, "result", "$1", "kind", "(.*)")) > 0'
     for: 0m
     severity: warning
-    summary: 'Names did not get the site''s new address at once ({{ "{{ $labels.result }}" }}). The next synchronization of external-dns updates them.'
+    summary: 'Names did not get a target''s new address at once ({{ "{{ $labels.result }}" }}). The webhook or external-dns updates them later.'
   - alert: SpokednsConfigurationRefused
     expr: 'min(spokedns_config_last_reload_success{ {{- $of -}} }) == 0'
     for: 1m

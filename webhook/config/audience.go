@@ -96,7 +96,7 @@ func (f *File) rewritesToPublicAddress(r policy.Rule) bool {
 		address, err := netip.ParseAddr(value)
 		return err == nil && !privateip.Is(address)
 	}
-	for name := range policy.Reached(f.Targets, r.Target) {
+	for name := range f.Targets.Reached(r.Target) {
 		if target := f.Targets[name]; target.WANIP != nil || slices.ContainsFunc(target.Static, isPublic) {
 			return true
 		}

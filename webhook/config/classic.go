@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Classic is the configuration by flags, without a file: one view with one backend, which publishes a custom address for all names except
@@ -65,7 +66,7 @@ func (c Classic) File(settings Settings) (*File, error) {
 	f := &File{Options: Defaults(), Names: policy.Names{Exclusive: c.ExclusiveNames}}
 	hosts := nonEmpty(c.Hosts)
 	if addresses := nonEmpty(c.CustomIP); len(addresses) > 0 {
-		f.Targets = map[string]policy.Target{classicTarget: customTarget(addresses)}
+		f.Targets = tree.Targets{classicTarget: customTarget(addresses)}
 		if classes := nonEmpty(c.ExcludeIngressClasses); len(classes) > 0 {
 			view.Rules = append(view.Rules, policy.Rule{
 				Name: "own-address", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep,
@@ -89,14 +90,14 @@ func (c Classic) File(settings Settings) (*File, error) {
 }
 
 // customTarget returns the target for the values of CustomIP.
-func customTarget(addresses []string) policy.Target {
+func customTarget(addresses []string) tree.Target {
 	if len(addresses) > 1 || !strings.EqualFold(addresses[0], wanKeyword) {
-		return policy.Target{Static: addresses}
+		return tree.Target{Static: addresses}
 	}
-	site := &policy.WANIP{Families: []string{"ipv4"}, Detect: &policy.Detect{}} // the webhook cannot detect an IPv6 address
+	site := &tree.WANIP{Families: []string{"ipv4"}, Detect: &tree.Detect{}} // the webhook cannot detect an IPv6 address
 	setting.Defaults(site)
 	setting.Defaults(site.Detect)
-	return policy.Target{WANIP: site}
+	return tree.Target{WANIP: site}
 }
 
 // zones returns the configured zones, or RecordNameRoot in each of them.

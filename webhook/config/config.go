@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // maxSize is the maximum size of a configuration file in bytes. A ConfigMap has the same limit.
@@ -29,11 +30,11 @@ const maxSize = 1 << 20
 
 // File is the complete configuration.
 type File struct {
-	Views     []View                   `yaml:"views" help:"One entry for each audience: its zones, rules and backend."`
-	Targets   map[string]policy.Target `yaml:"targets" help:"What rules rewrite to, by name."`
-	Overrides policy.Overrides         `yaml:"overrides" help:"What annotations on an object may decide."`
-	Names     policy.Names             `yaml:"names" help:"Who may publish which names, where several teams share zones."`
-	Filters   policy.Filters           `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated so that the objects that they exclude have no effect. The chart sets them."`
+	Views     []View           `yaml:"views" help:"One entry for each audience: its zones, rules and backend."`
+	Targets   tree.Targets     `yaml:"targets" help:"What rules rewrite to, by name."`
+	Overrides policy.Overrides `yaml:"overrides" help:"What annotations on an object may decide."`
+	Names     policy.Names     `yaml:"names" help:"Who may publish which names, where several teams share zones."`
+	Filters   policy.Filters   `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated so that the objects that they exclude have no effect. The chart sets them."`
 	Options   `yaml:",inline"`
 
 	// Spelling is how messages name these settings. It is nil for a file that the user wrote.

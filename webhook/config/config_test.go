@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // shelf contains the settings of a fictitious backend, with a field of each type.
@@ -104,7 +105,7 @@ func TestDecodeReadsEverySetting(t *testing.T) {
 			View:    policy.View{Name: "internal", Zones: []string{"example.org"}, Rules: []policy.Rule{{Action: policy.Keep}}},
 			Backend: config.Section{Kind: "memory", Settings: new(noSettings)},
 		}},
-		Targets:   map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}},
+		Targets:   tree.Targets{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}},
 		Overrides: policy.Overrides{Target: &yes, View: &no},
 		Options: config.Options{
 			DryRun: true,

@@ -90,7 +90,7 @@ func (f *File) describeOutcome(r policy.Rule) string {
 	var what string
 	switch r.Action {
 	case policy.Rewrite:
-		what = "rewrite to " + r.Target + " (" + describeTarget(f.Targets[r.Target]) + ")"
+		what = "rewrite to " + r.Target + " (" + f.Targets[r.Target].Describe() + ")"
 	case policy.Drop:
 		return "drop, it is not published in this view"
 	default:
@@ -122,48 +122,6 @@ func (f *File) describeOutcome(r policy.Rule) string {
 		what += ", while it has ready endpoints"
 	}
 	return what
-}
-
-// describeTarget describes the addresses of a target.
-func describeTarget(t policy.Target) string {
-	if t.NAT != nil {
-		var mappings []string
-		for _, source := range slices.Sorted(maps.Keys(t.NAT)) {
-			if destination := t.NAT[source]; destination != "" {
-				mappings = append(mappings, source+" as "+destination)
-			}
-		}
-		return strings.Join(mappings, ", ")
-	}
-	addresses := strings.Join(t.Static, ", ")
-	kind, object := t.Follows()
-	switch {
-	case object != nil:
-		addresses = "the addresses of " + kind + " " + object.Namespace + "/" + object.Name
-	case t.First != nil:
-		addresses = "the first that works of " + strings.Join(t.First, ", ")
-	case t.All != nil:
-		addresses = "all that work of " + strings.Join(t.All, ", ")
-	case t.Resolve != nil:
-		addresses = "the addresses of the host name of " + cmp.Or(t.Resolve.Target, "the object")
-	case t.HostPart != nil:
-		addresses = t.HostPart.Prefix + ", with " + cmp.Or(t.HostPart.Address, "the object's host part") + " in its IPv6 prefix"
-	}
-	if t.Check != nil && t.WANIP == nil {
-		return "those that pass their health check of " + addresses
-	}
-	if t.WANIP == nil {
-		return addresses
-	}
-	what := "the site's address"
-	if len(t.WANIP.Families) == 1 {
-		what += " of " + t.WANIP.Families[0]
-	}
-	name := t.WANIP.Name
-	if t.WANIP.Namespace != "" {
-		name = t.WANIP.Namespace + "/" + name
-	}
-	return what + " in ConfigMap " + name
 }
 
 // nameSuffix returns the name of a rule in parentheses, if it has one.

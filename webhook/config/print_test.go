@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 func TestPrintedConfigurationIsEquivalent(t *testing.T) {
@@ -115,7 +116,7 @@ func anyWordMap(t *rapid.T, label string) map[string]string {
 }
 
 func anyFile(t *rapid.T) *config.File {
-	f := &config.File{Options: config.Defaults(), Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::1"}}}}
+	f := &config.File{Options: config.Defaults(), Targets: tree.Targets{"hub": {Static: []string{"203.0.113.10", "2001:db8::1"}}}}
 	for i := range rapid.IntRange(1, 3).Draw(t, "views") {
 		f.Views = append(f.Views, anyView(t, i))
 	}

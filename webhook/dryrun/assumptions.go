@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/placeholder"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
@@ -64,7 +65,7 @@ func newPlaceholders(dryRuns []*Settings, files []*config.File) *placeholder.Set
 
 // natRanges returns the ranges that a target with nat tells apart. An assumed address with a mapping is a range of its own, and so gets no
 // placeholder: the plan would show the translation of the placeholder.
-func natRanges(target policy.Target, dryRuns []*Settings) (ranges []string) {
+func natRanges(target tree.Target, dryRuns []*Settings) (ranges []string) {
 	for from, to := range target.NAT {
 		ranges = append(ranges, from, to)
 		source, _ := placeholder.ParseRange(from) // the dry run reports an invalid one
@@ -104,8 +105,8 @@ func (s *Settings) assumeLookup(_ context.Context, _ []string, host string) (res
 
 // needsAssumedPrefix reports whether a target with an assumed IPv4 address also gives another target an IPv6 prefix.
 func needsAssumedPrefix(f *config.File, name string, unknown placeholder.Unknown) bool {
-	return unknown.Assumed.Is4() && slices.ContainsFunc(slices.Collect(maps.Values(f.Targets)), func(t policy.Target) bool {
-		return t.HostPart != nil && policy.Reached(f.Targets, t.HostPart.Prefix)[name]
+	return unknown.Assumed.Is4() && slices.ContainsFunc(slices.Collect(maps.Values(f.Targets)), func(t tree.Target) bool {
+		return t.HostPart != nil && f.Targets.Reached(t.HostPart.Prefix)[name]
 	})
 }
 
@@ -154,7 +155,7 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 	}
 	var views []config.View
 	for _, v := range f.Views {
-		if slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return policy.Reached(f.Targets, r.Target)[target] }) {
+		if slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return f.Targets.Reached(r.Target)[target] }) {
 			views = append(views, v)
 		}
 	}
@@ -177,13 +178,13 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 
 // Assumptions returns a note for the objects and for each target whose address is assumed.
 func (s *Session) Assumptions() (notes []string) {
-	combined := policy.Combined(s.given.Targets)
+	nodes := tree.New(s.given.Targets, tree.Input{}, nil)
 	for _, name := range slices.Sorted(maps.Keys(s.given.Targets)) {
 		target := s.given.Targets[name]
 		if target.Resolve != nil && s.settings.Manifests != nil {
 			notes = append(notes, "target "+name+": host names are not looked up: planned with address "+assumedIPv4)
 		}
-		if combined[name].HasCheck {
+		if target.Check != nil && !nodes.Node(name).IsAlone() {
 			notes = append(notes, "target "+name+": no health checks are run: planned as if they pass, unless the webhook has stored a failure")
 		}
 	}

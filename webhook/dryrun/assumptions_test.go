@@ -8,13 +8,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/dryrun/placeholder"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // The plan shows the translation of an address, so that must not be a placeholder. An address without a mapping must not get one.
 func TestPlaceholdersAreNotTranslated(t *testing.T) {
 	objects, _ := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader("")})
-	f := &config.File{Targets: map[string]policy.Target{"hub": {NAT: map[string]string{"10.20.128.0/17": "198.18.0.0/17"}}}}
+	f := &config.File{Targets: tree.Targets{"hub": {NAT: map[string]string{"10.20.128.0/17": "198.18.0.0/17"}}}}
 	placeholderFor := func(assumed netip.Addr) netip.Addr {
 		s := &Settings{Address: assumed, Manifests: func() *manifest.Objects { return objects }}
 		return newPlaceholders([]*Settings{s}, []*config.File{f}).For(placeholder.Unknown{Description: "address", Assumed: assumed})

@@ -23,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/dryrun/release"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/stored"
@@ -199,7 +200,7 @@ func (s *Settings) Effective(f *config.File) *config.File {
 		if needsAssumedPrefix(f, name, unknown) {
 			assumed = append(assumed, assumedIPv6)
 		}
-		f.Targets[name] = policy.Target{Static: assumed}
+		f.Targets[name] = tree.Target{Static: assumed}
 	}
 	return f
 }

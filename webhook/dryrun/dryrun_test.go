@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 )
@@ -61,8 +61,8 @@ func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
 			t.Fatal(err)
 		}
-		f := settings.Effective(&config.File{Targets: map[string]policy.Target{
-			"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}, "named": {WANIP: &policy.WANIP{Namespace: "wan"}},
+		f := settings.Effective(&config.File{Targets: tree.Targets{
+			"site": {WANIP: &tree.WANIP{Detect: &tree.Detect{}}}, "named": {WANIP: &tree.WANIP{Namespace: "wan"}},
 		}})
 		site, named := f.Targets["site"].WANIP, f.Targets["named"].WANIP
 		if site.Namespace != want || site.Detect != nil || named.Namespace != "wan" {
@@ -73,7 +73,7 @@ func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 
 func TestInThePodADryRunDetectsTheAddress(t *testing.T) {
 	settings := Settings{Invocation: &commandline.Invocation{Flags: commandline.Flags{Config: commandline.ChartConfig}}}
-	f := settings.Effective(&config.File{Targets: map[string]policy.Target{"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}}})
+	f := settings.Effective(&config.File{Targets: tree.Targets{"site": {WANIP: &tree.WANIP{Detect: &tree.Detect{}}}}})
 	if f.Targets["site"].WANIP.Detect == nil {
 		t.Error("the dry run would hold the names that the webhook publishes")
 	}

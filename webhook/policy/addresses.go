@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // Addresses are those that a view may contain. Each element is "public", "private" or a range. nil: all addresses.
@@ -62,7 +63,7 @@ func (s *addressSet) add(text string) error {
 	case "private":
 		s.private = true
 	default:
-		p, err := parsePrefix(text)
+		p, err := recordvalue.ParsePrefix(text)
 		// If the text is a range with a mistake, the error of parsePrefix is more specific.
 		if err != nil && !p.IsValid() {
 			return errors.New("must be public, private, or one address range like 10.0.0.0/8 or fd00::/8")
@@ -172,7 +173,9 @@ func (hv *hostInView) onlyAllowedAliases(recs []rec, kind string) []string {
 // If no address is left, the name is held while one of its objects is incomplete, for example without a load balancer. Otherwise the
 // verdict says that the name has no address, and becomes Drop unless it has other records.
 func (p *publisher) restrict(first int) {
-	p.noteUnmapped()
+	if len(p.unmapped) > 0 {
+		p.verdict.addNote("target " + p.verdict.winner.answer.name + " has no mapping for " + strings.Join(sortedSet(p.unmapped), ", "))
+	}
 	removed, hasAddress := p.removeForbidden(first)
 	if len(removed) > 0 {
 		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", ") + p.view.origin)

@@ -13,6 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
 // viewWith returns a configuration whose view has these addresses.
@@ -92,14 +94,10 @@ func TestAnObjectWithoutAllowedAddressesDisplacesNone(t *testing.T) {
 
 func TestTheLastAllowedAddressIsKeptIfItsCheckFails(t *testing.T) {
 	c := viewWith("public", policy.Rule{Action: policy.Rewrite, Target: "hub"})
-	check := &policy.Check{TCP: 1, Every: time.Second, Failures: 1}
-	c.Targets["hub"] = policy.Target{Static: []string{"10.0.0.9", "203.0.113.10"}, Check: check}
-	facts := policy.Facts{Published: records(), Check: func(_, address string, _ time.Duration) (health.State, error) {
-		if address == "10.0.0.9" {
-			return health.Up, nil
-		}
-		return health.Down, errors.New("refused")
-	}}
+	check := &tree.Check{TCP: 1, Every: time.Second, Failures: 1}
+	c.Targets["hub"] = tree.Target{Static: []string{"10.0.0.9", "203.0.113.10"}, Check: check}
+	states := map[string]health.State{"10.0.0.9": health.Up, "203.0.113.10": health.Down}
+	facts := policy.Facts{Published: records(), Targets: treetest.Checked(c.Targets, states)}
 	same(t, adjust(t, c, facts, ep("www.example.org A 10.0.0.1", from("ingress/a/www"))).Endpoints, wants("A 203.0.113.10"))
 }
 

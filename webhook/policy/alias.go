@@ -38,7 +38,7 @@ func (req *requestInView) keepsAlias(rule *rule) certainty {
 	}
 	isRewritten := func(target string) bool {
 		if isAddress(target) { // an address in nat belongs to the cluster, even if it is public
-			return !rule.keepAliases || req.claim.Kind != "crd" || isPrivate(target) || rule.answer.usesOwn
+			return !rule.keepAliases || req.claim.Kind != "crd" || isPrivate(target) || rule.answer.usesOwn()
 		}
 		return isHostName && !req.host.run.isForeign(req.view, target)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 const (
@@ -16,7 +17,7 @@ const (
 
 func rewritingAll(keepAliases bool) policy.Config {
 	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "hub", KeepAliases: keepAliases})
-	config.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+	config.Targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 	return config
 }
 

@@ -10,24 +10,28 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/policy/combine"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
-type targets = map[string]policy.Target
+type targets = tree.Targets
 
 // withCombined returns a view that rewrites all names to the target t.
 func withCombined(view string, all targets) policy.Config {
 	c := withNAT(policy.Rule{Action: policy.Rewrite, Target: "t"})
 	c.Views[0].Name, c.Views[0].Addresses = view, nil
-	c.Targets["site"] = policy.Target{Static: []string{"203.0.113.9", "2001:db8:9::1"}}
-	c.Targets["line"] = policy.Target{WANIP: &policy.WANIP{}}
+	c.Targets["site"] = tree.Target{Static: []string{"203.0.113.9", "2001:db8:9::1"}}
+	c.Targets["line"] = tree.Target{WANIP: &tree.WANIP{}}
 	maps.Copy(c.Targets, all)
 	return c
 }
 
-// combinedFacts returns Facts.Addresses for the first decision about the targets. A site's address is unknown.
-func combinedFacts(c policy.Config) func(string) policy.ObjectAddresses {
-	lookups := map[string]combine.Lookup{
+type lookups map[string]tree.Lookup
+
+func (l *lookups) Of(h tree.Host) tree.Lookup { return (*l)[h.Name] }
+
+// combinedFacts returns Facts.Targets for the first decision about the targets. A site's address is unknown.
+func combinedFacts(c policy.Config) *tree.Tree {
+	answers := &lookups{
 		"lb.example.net":      {Addresses: []string{"2001:db8::7", "203.0.113.7"}},
 		"private.example.net": {Addresses: []string{"10.0.0.7"}, IsCurrent: true},
 		"mixed.example.net":   {Addresses: []string{"10.0.0.7", "203.0.113.7"}},
@@ -35,25 +39,14 @@ func combinedFacts(c policy.Config) func(string) policy.ObjectAddresses {
 		"loop.example.net":    {Addresses: []string{"203.0.113.7"}, Aliases: []string{wwwHost}},
 		"broken.example.net":  {Problem: "SERVFAIL"},
 	}
-	read := func(name string) combine.Reading {
-		if c.Targets[name].WANIP != nil {
-			return combine.Reading{Value: combine.Unknown("stale")}
-		}
-		return combine.Reading{Value: combine.ValueOf(c.Targets[name].Values())}
-	}
-	in := combine.Input{Read: read, LookUp: func(h combine.Host) combine.Lookup { return lookups[h.Name] }, Now: time.Now()}
-	nodes, _ := policy.Combined(c.Targets).Decide(in, nil)
-	return func(target string) policy.ObjectAddresses {
-		v := nodes[target].For(nil)
-		return policy.ObjectAddresses{Values: v.All(), Combined: nodes[target]}
-	}
+	return tree.New(c.Targets, tree.Input{Lookups: answers, Now: time.Now()}, nil)
 }
 
 func TestCombinedTargets(t *testing.T) {
 	const existing = "198.51.100.1"
-	resolve, hostPart := policy.Target{Resolve: &policy.Resolve{}}, policy.Target{HostPart: &policy.HostPart{Prefix: "site"}}
+	resolve, hostPart := tree.Target{Resolve: &tree.Resolve{}}, tree.Target{HostPart: &tree.HostPart{Prefix: "site"}}
 	for name, c := range map[string]struct {
-		target              policy.Target
+		target              tree.Target
 		view, own           string
 		want, wantInMessage string
 	}{
@@ -68,17 +61,17 @@ func TestCombinedTargets(t *testing.T) {
 		"a host part":              {hostPart, "public", "10.0.0.1 fd00::80", "203.0.113.9 2001:db8:9::80", "the /64 of site"},
 		"no IPv6 address":          {hostPart, "public", "10.0.0.1", "203.0.113.9", "rewrite to t"},
 		"nat beside another": {
-			policy.Target{All: []string{"nat", "site"}}, "public", "10.20.0.1", "203.0.113.1 203.0.113.9 2001:db8:9::1", "nat is used (203.0.113.1)",
+			tree.Target{All: []string{"nat", "site"}}, "public", "10.20.0.1", "203.0.113.1 203.0.113.9 2001:db8:9::1", "nat is used (203.0.113.1)",
 		},
-		"no mapping":        {policy.Target{First: []string{"nat"}}, "public", "10.9.0.1", "", "has no mapping for 10.9.0.1"},
-		"an unknown member": {policy.Target{First: []string{"line", "site"}}, "public", "10.0.0.1", existing, "nothing is known yet"},
+		"no mapping":        {tree.Target{First: []string{"nat"}}, "public", "10.9.0.1", "", "has no mapping for 10.9.0.1"},
+		"an unknown member": {tree.Target{First: []string{"line", "site"}}, "public", "10.0.0.1", existing, "nothing is known yet"},
 	} {
 		config := withCombined(c.view, targets{"t": c.target})
 		var in []*endpoint.Endpoint
 		for own := range strings.FieldsSeq(c.own) {
 			in = append(in, ep(wwwHost+" "+endpoint.SuitableType(own)+" "+own))
 		}
-		r := adjust(t, config, policy.Facts{Addresses: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing))}, in...)
+		r := adjust(t, config, policy.Facts{Targets: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing))}, in...)
 		if got := fmt.Sprint(r.Decisions); valuesIn(r) != c.want || !strings.Contains(got, c.wantInMessage) {
 			t.Errorf("%s: got %q by %s, want %q and %q", name, valuesIn(r), got, c.want, c.wantInMessage)
 		}
@@ -87,17 +80,17 @@ func TestCombinedTargets(t *testing.T) {
 
 func TestAddressesThatAViewForbidsCostNoName(t *testing.T) {
 	const existing = "198.51.100.1"
-	for want, target := range map[string]policy.Target{
-		existing:                    {Resolve: &policy.Resolve{Target: "name"}},
+	for want, target := range map[string]tree.Target{
+		existing:                    {Resolve: &tree.Resolve{Target: "name"}},
 		"203.0.113.9 2001:db8:9::1": {First: []string{"inside", "resolved", "site"}},
 	} {
 		config := withCombined("public", targets{
 			"t": target, "name": {Static: []string{"private.example.net"}}, "inside": {Static: []string{"10.7.7.7"}},
-			"resolved": {Resolve: &policy.Resolve{Target: "name"}},
+			"resolved": {Resolve: &tree.Resolve{Target: "name"}},
 		})
 		config.Views[0].Addresses = policy.OnlyPublic()
 		object := ingress("a/www", "nginx", wwwHost, "10.0.0.1")
-		facts := policy.Facts{Addresses: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing)), Claims: objects(object)}
+		facts := policy.Facts{Targets: combinedFacts(config), Published: records(ep(wwwHost + " A " + existing)), Claims: objects(object)}
 		if r := adjust(t, config, facts, endpointsWithTargets(object)...); valuesIn(r) != want {
 			t.Errorf("got %q by %v, want %q", valuesIn(r), r.Decisions, want)
 		}
@@ -105,9 +98,9 @@ func TestAddressesThatAViewForbidsCostNoName(t *testing.T) {
 }
 
 func TestInvalidCombinedTargets(t *testing.T) {
-	check := &policy.Check{TCP: 443, Every: time.Second, Failures: 1}
+	check := &tree.Check{TCP: 443, Every: time.Second, Failures: 1}
 	hostPart := func(address string, length int) targets {
-		return targets{"t": {HostPart: &policy.HostPart{Prefix: "site", Address: address, Length: length}}}
+		return targets{"t": {HostPart: &tree.HostPart{Prefix: "site", Address: address, Length: length}}}
 	}
 	for want, all := range map[string]targets{
 		`targets.t.first[1]: "lte": is no other target; must be one of`:    {"t": {First: []string{"site", "lte"}}},
@@ -117,16 +110,16 @@ func TestInvalidCombinedTargets(t *testing.T) {
 		`targets.t.first: "[]": must have the names of other targets`:      {"t": {First: []string{}}},
 		`targets.t.first: set only one of all and first`:                   {"t": {First: []string{"site"}, All: []string{"site"}}},
 		`targets.t.all[0]: "cdn": must have addresses`:                     {"t": {All: []string{"cdn"}}, "cdn": {Static: []string{"a.test"}}},
-		`targets.t.resolve.nameServers[0]: "dns.test": must be an address`: {"t": {Resolve: &policy.Resolve{NameServers: []string{"dns.test"}}}},
-		`targets.t.check: has no effect`:                                   {"t": {Resolve: &policy.Resolve{}, Check: check}},
-		`targets.t.hostPart.prefix: is no other target`:                    {"t": {HostPart: &policy.HostPart{}}},
+		`targets.t.resolve.nameServers[0]: "dns.test": must be an address`: {"t": {Resolve: &tree.Resolve{NameServers: []string{"dns.test"}}}},
+		`targets.t.check: has no effect`:                                   {"t": {Resolve: &tree.Resolve{}, Check: check}},
+		`targets.t.hostPart.prefix: is no other target`:                    {"t": {HostPart: &tree.HostPart{}}},
 		`targets.t.hostPart.length: "32": must be from 48 to 64`:           hostPart("", 32),
 		`targets.t.hostPart.address: "0.0.0.80": must be the host part`:    hostPart("0.0.0.80", 0),
 		`"::1:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::1:0:0:0:80", 64),
 		`"::2:0:0:0:80": must not have bits in the prefix; use ::80`:       hostPart("::2:0:0:0:80", 0),
 		`targets.t.hostPart.prefix: "v4": must be a target with an IPv6 address`: {
-			"t": {HostPart: &policy.HostPart{Prefix: "v4"}}, "v4": {First: []string{"one", "two"}},
-			"one": {Static: []string{"203.0.113.1"}}, "two": {WANIP: &policy.WANIP{Families: []string{"ipv4"}}},
+			"t": {HostPart: &tree.HostPart{Prefix: "v4"}}, "v4": {First: []string{"one", "two"}},
+			"one": {Static: []string{"203.0.113.1"}}, "two": {WANIP: &tree.WANIP{Families: []string{"ipv4"}}},
 		},
 		"<nil>": {"t": {First: []string{"one", "line"}}, "one": {Static: []string{"203.0.113.1"}, Check: check}},
 	} {

@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Config contains the rules for publishing names.
 type Config struct {
-	Views     []View            `yaml:"views" help:"views, each for one audience, with its zones and rules"`
-	Targets   map[string]Target `yaml:"targets" help:"what rules rewrite to, by name"`
-	Overrides Overrides         `yaml:"overrides" help:"what annotations on an object may decide"`
-	Names     Names             `yaml:"names" help:"who may publish which names"`
-	Filters   Filters           `yaml:"externalDNSFilters" help:"which objects external-dns selects"`
+	Views     []View       `yaml:"views" help:"views, each for one audience, with its zones and rules"`
+	Targets   tree.Targets `yaml:"targets" help:"what rules rewrite to, by name"`
+	Overrides Overrides    `yaml:"overrides" help:"what annotations on an object may decide"`
+	Names     Names        `yaml:"names" help:"who may publish which names"`
+	Filters   Filters      `yaml:"externalDNSFilters" help:"which objects external-dns selects"`
 
 	// Spelling is how messages name these settings. It has no effect on decisions.
 	Spelling setting.Spelling `yaml:"-" json:"-"`
@@ -129,50 +130,6 @@ type Match struct {
 	// Internal is omitted from JSON if it is not set, so that it does not change the stored fingerprints of other configurations.
 	Internal *bool `yaml:"internal" json:",omitempty" help:"true: only internal names of Services, which are those of internal-hostname, of an internal load balancer, or of a headless Service's pods; false: only other names"`
 }
-
-// Target contains the addresses to which names are rewritten: any one of its fields, and optionally Check.
-type Target struct {
-	Static  []string `yaml:"static" help:"IPv4 and IPv6 addresses, or one host name"`
-	WANIP   *WANIP   `yaml:"wanIP" help:"the site's public addresses, from the ConfigMap of ipcontroller; while they are unknown, records are kept unchanged"`
-	Service *Object  `yaml:"service" help:"the addresses of this Service's load balancer; while it has none, the last ones are kept"`
-	Gateway *Object  `yaml:"gateway" help:"the addresses of this Gateway of the Gateway API; while it has none, the last ones are kept"`
-	Check   *Check   `yaml:"check" help:"health check of several addresses, or of a member of first or all; names have only the addresses that pass"`
-	// These are omitted from JSON if they are empty, so that they do not change the stored fingerprints of other configurations.
-	NAT      map[string]string `yaml:"nat" json:",omitempty" help:"maps the objects' own addresses one to one: from an address or range to another of the same length; the most specific source applies, and addresses without a mapping are not published"`
-	First    []string          `yaml:"first" json:",omitempty" help:"other targets; the addresses are those of the first one that works"`
-	All      []string          `yaml:"all" json:",omitempty" help:"other targets; the addresses are those of each one that works"`
-	Resolve  *Resolve          `yaml:"resolve" json:",omitempty" help:"the addresses of a host name, instead of a CNAME to it; {} for the host name of each object"`
-	HostPart *HostPart         `yaml:"hostPart" json:",omitempty" help:"the current IPv6 prefix of another target, with a host part"`
-}
-
-// Check is the health check for the addresses of a target.
-type Check struct {
-	TCP      int           `yaml:"tcp" help:"port that accepts connections"`
-	HTTPS    string        `yaml:"https" help:"host name and path that answer with a status from 200 to 399, such as www.example.org/healthz; the certificate is not verified"`
-	Every    time.Duration `yaml:"every" default:"2s" help:"interval between two checks"`
-	Failures int           `yaml:"failures" default:"3" help:"failed checks in a row until an address is removed, while another one passes"`
-}
-
-// WANIP selects the public addresses of a site, which can change.
-type WANIP struct {
-	Namespace string   `yaml:"namespace" help:"namespace of the ConfigMap; default: the webhook's own"`
-	Name      string   `yaml:"name" default:"spokedns-wan-ip" help:"name of the ConfigMap"`
-	Plain     bool     `yaml:"plain" help:"also accept a ConfigMap without ipcontroller's checksum, with the IPv4 address as current_ip and its time as detected_at"`
-	Families  []string `yaml:"families" help:"ipv4, ipv6 or both; default: those that ipcontroller detects"`
-	Detect    *Detect  `yaml:"detect" help:"detect the IPv4 address from this pod while the ConfigMap has no valid one; {} for the defaults. Only where this pod's own traffic leaves the site by that address"`
-}
-
-// Detect defines how the webhook detects a site's address itself.
-type Detect struct {
-	Sources []string `yaml:"sources" help:"services to query, as PROVIDER[/NAME]=URL; default: those of ipcontroller"`
-	Need    int      `yaml:"need" default:"3" help:"number of providers that have to agree"`
-}
-
-// The address families of a WANIP.
-const (
-	familyIPv4 = "ipv4"
-	familyIPv6 = "ipv6"
-)
 
 // Overrides defines which annotations on objects are honoured. Their properties are never published.
 type Overrides struct {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // All mistakes are reported together, with the field, the value and what is valid.
@@ -26,7 +27,7 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 		}
 		return policy.Config{
 			Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{rewrite, {Action: policy.Keep}}}},
-			Targets: map[string]policy.Target{
+			Targets: tree.Targets{
 				"hub":  {Static: []string{"203.0.113.10", "2001:db8::10"}},
 				"name": {Static: []string{"hub.example.net."}},
 			},
@@ -78,26 +79,26 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 		{"views[0].rules[0].match.labels", "", match(func(m *policy.Match) { m.Labels = map[string]string{"": "x"} })},
 		{"targets", "keep", func(c *policy.Config) { c.Targets["keep"] = c.Targets["hub"] }},
 		{"targets", "a.b", func(c *policy.Config) { c.Targets["a.b"] = c.Targets["hub"] }},
-		{"targets.name.static", "", func(c *policy.Config) { c.Targets["name"] = policy.Target{} }},
-		{"targets.name.static[0]", "hub", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"hub"}} }},
-		{"targets.name.static[0]", "10.0.0.1O", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"10.0.0.1O"}} }},
-		{"targets.name.static[0]", "10.0.0.300", func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"10.0.0.300"}} }},
+		{"targets.name.static", "", func(c *policy.Config) { c.Targets["name"] = tree.Target{} }},
+		{"targets.name.static[0]", "hub", func(c *policy.Config) { c.Targets["name"] = tree.Target{Static: []string{"hub"}} }},
+		{"targets.name.static[0]", "10.0.0.1O", func(c *policy.Config) { c.Targets["name"] = tree.Target{Static: []string{"10.0.0.1O"}} }},
+		{"targets.name.static[0]", "10.0.0.300", func(c *policy.Config) { c.Targets["name"] = tree.Target{Static: []string{"10.0.0.300"}} }},
 		{"targets.name.static[1]", "192.0.2.2:443", func(c *policy.Config) {
-			c.Targets["name"] = policy.Target{Static: []string{"192.0.2.1", "192.0.2.2:443"}}
+			c.Targets["name"] = tree.Target{Static: []string{"192.0.2.1", "192.0.2.2:443"}}
 		}},
 		{"targets.name.static[0]", "fe80::1%eth0",
-			func(c *policy.Config) { c.Targets["name"] = policy.Target{Static: []string{"fe80::1%eth0"}} }},
+			func(c *policy.Config) { c.Targets["name"] = tree.Target{Static: []string{"fe80::1%eth0"}} }},
 		{"targets.name.wanIP", "", func(c *policy.Config) {
-			c.Targets["name"] = policy.Target{Static: []string{"192.0.2.1"}, WANIP: &policy.WANIP{}}
+			c.Targets["name"] = tree.Target{Static: []string{"192.0.2.1"}, WANIP: &tree.WANIP{}}
 		}},
 		{"targets.name.wanIP.families[1]", "v6", func(c *policy.Config) {
-			c.Targets["name"] = policy.Target{WANIP: &policy.WANIP{Families: []string{"ipv4", "v6"}}}
+			c.Targets["name"] = tree.Target{WANIP: &tree.WANIP{Families: []string{"ipv4", "v6"}}}
 		}},
 		{"targets.name.wanIP.name", "Wan_IP!", func(c *policy.Config) {
-			c.Targets["name"] = policy.Target{WANIP: &policy.WANIP{Name: "Wan_IP!"}}
+			c.Targets["name"] = tree.Target{WANIP: &tree.WANIP{Name: "Wan_IP!"}}
 		}},
 		{"targets.name.static[1]", "b.example.net", func(c *policy.Config) {
-			c.Targets["name"] = policy.Target{Static: []string{"192.0.2.1", "b.example.net"}}
+			c.Targets["name"] = tree.Target{Static: []string{"192.0.2.1", "b.example.net"}}
 		}},
 	} {
 		t.Run(tt.field+" "+tt.value, func(t *testing.T) {

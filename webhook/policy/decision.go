@@ -19,10 +19,9 @@ type Decision struct {
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
 	Detail *Detail        // further messages for users; nil for most hosts
-	// Site is the name of the host's target, if that target has wanIP or a health check, follows an object, or is combined.
-	Site string
-	// Own has the values of the objects from which a combined target has derived the host's addresses, separated by commas.
-	Own string
+	// Follows is the name of the host's target, if its addresses can change at any time. Own are the objects' values that it has used.
+	Follows string
+	Own     []string
 	// Behind lists the objects that serve the host. At least one of them must have ready endpoints. It is nil if readiness is not checked.
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.
@@ -50,7 +49,7 @@ type Detail struct {
 	Conflict string      // a message about claims that contradict each other
 	Chosen   string      // a message that names the object of the preferred kind, and the objects that it supersedes
 	Failing  string      // a message about failed health checks, or about objects without ready endpoints
-	Members  string      // what each member of a combined target does, and why. If one fails, Failing has the text, too
+	Members  string      // what the target and its members do, and why. If one fails, Failing has the text, too
 	Note     string      // any other message, for example about addresses that the view does not allow
 	Ignored  []string    // one message for each ignored annotation or class
 	Refused  []Refusal   // the claims that are not allowed to use the host

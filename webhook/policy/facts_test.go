@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // cluster is a claim.Facts of a few objects.
@@ -128,13 +129,13 @@ func records(all ...*endpoint.Endpoint) func(string, string) []*endpoint.Endpoin
 }
 
 // hub is the target of most tests.
-var hub = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+var hub = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 
 // oneView returns a configuration with the zone example.org and the rules.
 func oneView(rules ...policy.Rule) policy.Config {
 	return policy.Config{
 		Views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: rules}},
-		Targets: map[string]policy.Target{"hub": hub["hub"]},
+		Targets: tree.Targets{"hub": hub["hub"]},
 		Names:   policy.Names{Exclusive: new(false)}, // the tests tell objects apart by their namespaces
 	}
 }

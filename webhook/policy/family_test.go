@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 func TestAddressesOfANameAreDecidedTogether(t *testing.T) {
@@ -79,7 +80,7 @@ func TestAddressesOfANameAreDecidedTogether(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			config := oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"})
-			config.Targets["hub"] = policy.Target{Static: strings.Fields(tt.target)}
+			config.Targets["hub"] = tree.Target{Static: strings.Fields(tt.target)}
 			same(t, adjust(t, config, policy.Facts{}, tt.in...).Endpoints, tt.want)
 		})
 	}

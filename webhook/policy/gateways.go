@@ -2,6 +2,7 @@ package policy
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // ReadsGateways reports whether decisions depend on the Gateways of each object, which watch.Keep.Gateways provides.
@@ -16,7 +18,7 @@ func (c Config) ReadsGateways() bool {
 	byGateway := func(r Rule) bool {
 		return len(r.Match.Gateways)+len(r.Match.GatewayClasses)+len(r.Match.TargetCIDRs) > 0 || r.Match.GatewayLabelFilter != ""
 	}
-	return c.hasNAT() || slices.ContainsFunc(c.Views, func(v View) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(c.Targets)), c.Targets.UsesOwn) || slices.ContainsFunc(c.Views, func(v View) bool {
 		return v.Addresses != nil || v.HasDefaultAddresses || slices.ContainsFunc(v.Rules, byGateway)
 	})
 }
@@ -30,7 +32,7 @@ type gatewayPattern struct {
 // parseGatewayPattern parses NAMESPACE/NAME, NAMESPACE/NAME/LISTENER or "*". Upper case is accepted, and converted to lower case.
 func parseGatewayPattern(text string) (gatewayPattern, error) {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(text)), "/")
-	invalid := func(part string) bool { return part == "" || !consistsOf(part, hostBytes+".*") }
+	invalid := func(part string) bool { return part == "" || !recordvalue.ConsistsOf(part, recordvalue.HostBytes+".*") }
 	switch {
 	case len(parts) > 3 || slices.ContainsFunc(parts, invalid):
 		return gatewayPattern{}, errors.New("must be one Gateway, as NAMESPACE/NAME or NAMESPACE/NAME/LISTENER; * matches any characters")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 var errHostGlob = errors.New("must be a host name, in which * matches any characters: www.example.org, *.example.org, shop-*.example.org")
@@ -34,7 +35,7 @@ func parseHostGlob(s string) (pattern.Pattern, error) {
 func matchesHosts(s string) bool {
 	name, err := backend.Name(exampleOf(s))
 	isInvalid := err != nil // parseHostGlob reports that mistake
-	return isInvalid || isHost(name)
+	return isInvalid || recordvalue.IsHost(name)
 }
 
 // exampleOf returns a name that a pattern matches.

@@ -4,13 +4,11 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/policy/health"
 )
 
 func gatewayRule() policy.Config {
@@ -246,7 +244,6 @@ func TestWhichDecisionsNeedTheExistingRecords(t *testing.T) {
 	checked := func(addresses string) string {
 		return "targets: {hub: {static: [" + addresses + "], check: {tcp: 1, every: 1s, failures: 1}}}"
 	}
-	facts := policy.Facts{Check: func(string, string, time.Duration) (health.State, error) { return health.Up, nil }}
 	for _, c := range []struct {
 		rules, config, reported string
 		fails                   bool
@@ -257,7 +254,7 @@ func TestWhichDecisionsNeedTheExistingRecords(t *testing.T) {
 		{evenWithout, "names: {exclusive: true}", "_dmarc.example.org TXT hello", false},
 	} {
 		p := compiled(t, situation{rules: c.rules, config: c.config}.configuration(t))
-		_, err := p.Adjust(eps(ep(c.reported, from("crd/a/x"))), facts)
+		_, err := p.Adjust(eps(ep(c.reported, from("crd/a/x"))), policy.Facts{})
 		if errors.As(err, new(*policy.UnpublishedError)) != c.fails {
 			t.Errorf("%+v: got %v", c, err)
 		}

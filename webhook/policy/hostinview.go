@@ -3,6 +3,8 @@ package policy
 import (
 	"slices"
 	"strconv"
+
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // hostInView is a host with what the rules of one view say about its requests.
@@ -101,7 +103,7 @@ func (hv *hostInView) decide() verdict {
 	switch paused := hv.pausedBy(); {
 	case paused != nil:
 		return verdict{action: Hold, reason: paused.pauseReason(), isPaused: true}
-	case !canHaveAddress(hv.host.name) && slices.ContainsFunc(hv.recs, func(rc rec) bool { return rc.isAddressOrCNAME() }):
+	case !recordvalue.CanHaveAddress(hv.host.name) && slices.ContainsFunc(hv.recs, func(rc rec) bool { return rc.isAddressOrCNAME() }):
 		return verdict{action: Hold, reason: strconv.Quote(hv.host.name) + ": must be a host name, without scheme, port or path"}
 	case hv.host.holdReason != "" && !isDropped:
 		return verdict{action: Hold, reason: hv.host.holdReason}

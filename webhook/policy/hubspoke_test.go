@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // The most common configuration: names of class nginx-internal keep their address, and all others get that of the hub.
@@ -126,7 +127,7 @@ func TestWildcardClaim(t *testing.T) {
 // If the cluster also publishes the hub's name, that is not rewritten to itself.
 func TestTargetIsNotItsOwnName(t *testing.T) {
 	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "name"})
-	config.Targets["name"] = policy.Target{Static: []string{"hub.example.org"}}
+	config.Targets["name"] = tree.Target{Static: []string{"hub.example.org"}}
 	r := adjust(t, config, policy.Facts{Published: records()},
 		ep("hub.example.org A 10.0.0.1"), ep("www.example.org A 10.0.0.1"))
 	same(t, r.Endpoints, eps(ep("www.example.org CNAME hub.example.org")))

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // With keepIPv6, a rewritten name keeps the object's IPv6 address if that is public, and otherwise gets the hub's. The address of a dropped
@@ -19,7 +20,7 @@ func TestKeepIPv6(t *testing.T) {
 		policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop},
 		policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true},
 	)
-	config.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}}
+	config.Targets = tree.Targets{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}}
 	for address, want := range map[string]string{public6: "AAAA " + public6, "fd00::1": hub6, "fe80::1": hub6} {
 		c := ingress("a/www", "nginx", wwwHost, "10.0.0.1", address)
 		dropped := ingress("b/www", "internal", wwwHost, dropped6)
@@ -34,8 +35,8 @@ func TestKeepIPv6(t *testing.T) {
 func TestKeepIPv6AtASite(t *testing.T) {
 	config := atSite()
 	config.Views[0].Rules[0].KeepIPv6 = true
-	var unknownIPv6 policy.Reading
-	facts := policy.Facts{Site: sites(known("198.51.100.7"), unknownIPv6)}
+	unknownIPv6 := tree.Family{IsUnknown: true}
+	facts := policy.Facts{Targets: sites(config, known("198.51.100.7"), unknownIPv6)}
 	r := adjust(t, config, facts, ep("www.example.org AAAA 2001:db8:1::1", from("ingress/a/www")))
 	same(t, r.Endpoints, wants("A 198.51.100.7", "AAAA 2001:db8:1::1"))
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // scenario is a random configuration, with objects and published records.
@@ -92,7 +93,7 @@ func drawIngress(t *rapid.T, i int) *claim.Claim {
 }
 
 func drawScenario(t *rapid.T) scenario {
-	s := scenario{config: policy.Config{Targets: map[string]policy.Target{
+	s := scenario{config: policy.Config{Targets: tree.Targets{
 		"v4": {Static: []string{"203.0.113.10"}}, "dual": {Static: []string{"203.0.113.10", "2001:db8::10"}},
 		"name": {Static: []string{"hub.example.net"}},
 	}}}

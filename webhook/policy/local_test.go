@@ -9,6 +9,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
 const localHost = "pay.example.org"
@@ -112,10 +114,11 @@ func TestAnImpliedWildcardOnlyOwnsItsNameWhileItIsPublished(t *testing.T) {
 
 func TestOnlyALocalViewForgetsTheAddressOfADeletedTarget(t *testing.T) {
 	following := func(isLocal, isGone bool, want string) situation {
-		last := policy.ObjectAddresses{Values: []string{"192.0.2.1"}, IsGone: isGone}
+		last := tree.Reading{Value: tree.ValueOf([]string{"192.0.2.1"}), IsGone: isGone}
+		targets := treetest.Reading(tree.Targets{"hub": {Service: &tree.Object{Namespace: "a", Name: "x"}}}, last, nil)
 		return situation{
 			rules: allToHub, config: "targets: {hub: {service: {namespace: a, name: x}}}", reported: "node/a 10.0.0.1", want: want,
-			facts: policy.Facts{Local: func(string) bool { return isLocal }, Addresses: func(string) policy.ObjectAddresses { return last }},
+			facts: policy.Facts{Local: func(string) bool { return isLocal }, Targets: targets},
 		}
 	}
 	checkRecords(t, map[string]situation{

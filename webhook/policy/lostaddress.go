@@ -28,7 +28,7 @@ func (req *requestInView) findPublishedValues() {
 
 // rewritesLostAddress returns Decision.HasLostAddress for a verdict that rewrites the host.
 func (hv *hostInView) rewritesLostAddress(decided *verdict) bool {
-	if target := decided.winner.answer; target.follows && hv.host.run.addressesOf(target.name).IsGone {
+	if n := hv.host.run.node(decided.winner.answer); n != nil && n.IsGone() {
 		return true
 	}
 	isLost := func(req *requestInView) bool {
@@ -86,7 +86,8 @@ func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
 	rewritesToPublished := func(o outcome) bool {
 		if o.translates() {
-			return o.answer.nat != nil && slices.ContainsFunc(req.published, o.answer.nat.HasDestination)
+			mapping := o.answer.target.Mapping
+			return mapping != nil && slices.ContainsFunc(req.published, mapping.HasDestination)
 		}
 		return o.action == Rewrite && slices.ContainsFunc(req.host.run.valuesOf(o.answer), isPublished)
 	}
@@ -106,15 +107,4 @@ func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
 		}
 	}
 	return possible[0]
-}
-
-// valuesOf returns the known values of a target.
-func (r *run) valuesOf(target *answer) []string {
-	values := target
-	if target.follows {
-		values, _ = r.followed(target)
-	} else if target.isOfSite() {
-		values, _, _ = r.site(target) // omits the families whose address is unknown
-	}
-	return slices.Concat(values.v4, values.v6, values.host)
 }

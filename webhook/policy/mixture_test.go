@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // withoutInternal returns rules that drop the class nginx-internal.
@@ -165,7 +166,7 @@ func TestAnUncertainClaimCouldDecide(t *testing.T) {
 	config := oneView(
 		policy.Rule{Match: policy.Match{GatewayClasses: []string{"dmz"}}, Action: policy.Rewrite, Target: "dmz"},
 		policy.Rule{Action: policy.Rewrite, Target: "hub"})
-	config.Targets["dmz"] = policy.Target{Static: []string{"198.51.100.1"}}
+	config.Targets["dmz"] = tree.Target{Static: []string{"198.51.100.1"}}
 	facts := policy.Facts{
 		Claims:    objects(route, ingress("b/pub", "nginx", "www.example.org", "10.0.0.2")),
 		Published: records(ep("www.example.org A 198.51.100.9")),

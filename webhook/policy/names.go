@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // Names defines which objects may publish which names. By default, a name belongs to the namespace that had it first.
@@ -42,7 +43,7 @@ func (n Names) validate(path string, errs *setting.Errors) {
 	for i, g := range n.Allow {
 		path := fmt.Sprintf("%s.allow[%d]", path, i)
 		for j, s := range g.Namespaces {
-			if s == "" || !consistsOf(s, "abcdefghijklmnopqrstuvwxyz0123456789-*") {
+			if s == "" || !recordvalue.ConsistsOf(s, "abcdefghijklmnopqrstuvwxyz0123456789-*") {
 				errs.Add(fmt.Sprintf("%s.namespaces[%d]", path, j), s,
 					"must be the name of a namespace: lower-case letters, digits and hyphens; * matches any characters")
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 func toNAT() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "nat"} }
@@ -18,7 +19,7 @@ func toNAT() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "n
 // withNAT returns a public view with the rules, and with the target nat beside hub.
 func withNAT(rules ...policy.Rule) policy.Config {
 	c := viewWith("public", rules...)
-	c.Targets["nat"] = policy.Target{NAT: map[string]string{
+	c.Targets["nat"] = tree.Target{NAT: map[string]string{
 		"10.20.0.0/29": "203.0.113.0/29", "10.20.1.7": "203.0.113.40", "10.20.2.0/24": "192.168.2.0/24", "FD00:20::/64": "2001:DB8:20::/64",
 		"10.20.0.2": "", // removed by a second values file, so that the range applies
 	}}
@@ -180,10 +181,10 @@ func TestNATWithReadyEndpoints(t *testing.T) {
 }
 
 func TestInvalidNATIsRejected(t *testing.T) {
-	mapping := func(from, to string) policy.Target { return policy.Target{NAT: map[string]string{from: to}} }
+	mapping := func(from, to string) tree.Target { return tree.Target{NAT: map[string]string{from: to}} }
 	valid := map[string]string{"10.0.0.1": "203.0.113.1"}
 	for _, c := range []struct {
-		target             policy.Target
+		target             tree.Target
 		field, value, want string
 	}{
 		{mapping("10.0.0.0/29", "203.0.113.0/28"), "nat.10.0.0.0/29", "203.0.113.0/28", "length /29"},
@@ -192,13 +193,13 @@ func TestInvalidNATIsRejected(t *testing.T) {
 		{mapping("10.0.0.0/29", "203.0.113.9/29"), "nat.10.0.0.0/29", "203.0.113.9/29", "must be 203.0.113.8/29"},
 		{mapping("lb", "203.0.113.1"), "nat.lb", "lb", "the source must be an address"},
 		{mapping("10.0.0.1", "hub.example.net"), "nat.10.0.0.1", "hub.example.net", "must be an address"},
-		{policy.Target{NAT: map[string]string{}}, "nat", "{}", "at least one mapping"},
+		{tree.Target{NAT: map[string]string{}}, "nat", "{}", "at least one mapping"},
 		{mapping("10.0.0.1", ""), "nat", "{}", "at least one mapping"},
-		{policy.Target{NAT: map[string]string{"FD00::1": "::2", "fd00::1/128": "::3"}}, "nat.fd00::1/128", "fd00::1/128", "as FD00::1"},
-		{policy.Target{NAT: valid, Static: []string{"203.0.113.1"}}, "nat", "", "only one of"},
-		{policy.Target{NAT: valid, WANIP: &policy.WANIP{}}, "nat", "", "only one of"},
-		{policy.Target{NAT: valid, Service: &policy.Object{}}, "nat", "", "only one of"},
-		{policy.Target{NAT: valid, Check: &policy.Check{TCP: 443}}, "check", "", "no effect with nat"},
+		{tree.Target{NAT: map[string]string{"FD00::1": "::2", "fd00::1/128": "::3"}}, "nat.fd00::1/128", "fd00::1/128", "as FD00::1"},
+		{tree.Target{NAT: valid, Static: []string{"203.0.113.1"}}, "nat", "", "only one of"},
+		{tree.Target{NAT: valid, WANIP: &tree.WANIP{}}, "nat", "", "only one of"},
+		{tree.Target{NAT: valid, Service: &tree.Object{}}, "nat", "", "only one of"},
+		{tree.Target{NAT: valid, Check: &tree.Check{TCP: 443}}, "check", "", "no effect with nat"},
 	} {
 		config := withNAT(toNAT())
 		config.Targets["nat"] = c.target

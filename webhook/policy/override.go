@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // Properties of endpoints with overrides. The annotations are "<prefix>webhook-target" and so on.
@@ -349,7 +350,7 @@ func (req *request) readHubAnnotations() {
 		return
 	}
 
-	kind, value, err := parseValue(text)
+	kind, value, err := recordvalue.ParseTarget(text)
 	switch {
 	case err != nil:
 		req.ignore(hubTarget, text, err.Error())

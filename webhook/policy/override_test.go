@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 const (
@@ -69,7 +70,7 @@ func TestOverrides(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			config := hubAndSpoke()
-			config.Targets["other"] = policy.Target{Static: []string{"198.51.100.7"}}
+			config.Targets["other"] = tree.Target{Static: []string{"198.51.100.7"}}
 			config.Overrides.Scout = new(true)
 			r := adjust(t, config, policy.Facts{Claims: objects(tt.claim)}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
 			same(t, r.Endpoints, tt.want)
@@ -293,7 +294,7 @@ func TestConflictsAreReported(t *testing.T) {
 	a := annotated(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), newer+"webhook-target", "other", newer+"webhook-ttl", "60")
 	b := annotated(ingress("b/x", "nginx", "www.example.org", "10.0.0.1"), newer+"webhook-ttl", "30s", newer+"webhook-weight", "1")
 	config := hubAndSpoke()
-	config.Targets["other"] = policy.Target{Static: []string{"198.51.100.7"}}
+	config.Targets["other"] = tree.Target{Static: []string{"198.51.100.7"}}
 	for _, label := range []string{"ingress/a/x", "ingress/b/x"} {
 		r := adjust(t, config, policy.Facts{Claims: objects(a, b)}, ep("www.example.org A 10.0.0.1", from(label)))
 		same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.7", from("ingress/a/x"), ttl(30), prop("webhook/weight", "1"))))
@@ -309,7 +310,7 @@ func TestConflictsAreReported(t *testing.T) {
 func TestOnlyPublishedObjectsConflict(t *testing.T) {
 	const host = "www.example.org"
 	config := splitHorizon()
-	config.Targets = map[string]policy.Target{"hub": hub["hub"], "other": {Static: []string{"198.51.100.7"}}}
+	config.Targets = tree.Targets{"hub": hub["hub"], "other": {Static: []string{"198.51.100.7"}}}
 	public, dropped := ingress("a/public", "nginx", host, "10.0.0.1"), ingress("a/internal", "nginx-internal", host, "10.0.0.2")
 	differing := annotated(ingress("a/other", "nginx", host, "10.0.0.1"), newer+"webhook-target", "other")
 	inPublicView := func(claims ...*claim.Claim) *policy.Detail {

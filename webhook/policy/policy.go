@@ -36,6 +36,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy/health"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Policy is a compiled Config. It is immutable and safe for concurrent use.
@@ -124,10 +125,8 @@ type Facts struct {
 	// Claims contains the objects that request host names. nil: objects are not watched, and only the endpoints' labels and targets are
 	// used.
 	Claims claim.Facts
-	// Site returns the site's public addresses for a target with wanIP, by the target's name. nil: all are unknown.
-	Site func(target string) Site
-	// Addresses returns the addresses of the object that a target follows, by the target's name. nil: all are unknown.
-	Addresses func(target string) ObjectAddresses
+	// Targets is the state of the targets. nil: nothing is known but their settings.
+	Targets *tree.Tree
 	// WithoutAddress are the hosts that objects without an address request, sorted. They are decided even if they have no endpoint.
 	// A name that is published and rewritten stays so while its object waits for an address.
 	WithoutAddress []string
@@ -149,9 +148,6 @@ type Facts struct {
 	IngressClasses []string
 	// LastDefaultClass is the default IngressClass, even if it was deleted since; "": there has been none.
 	LastDefaultClass string
-	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
-	// are no checks.
-	Check func(target, address string, ttl time.Duration) (health.State, error)
 	// Ready returns the health of the Services behind a host of a claim. nil: they are not watched.
 	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
 	// ReadyUnknown is a message about why Ready has no information, and about the consequences. It is "" if Ready works.

@@ -1,7 +1,6 @@
 package policy_test
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -16,6 +15,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/privateip"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
 // Two Ingresses have one host: a rule rewrites the public one to the hub, and keeps the internal one. In any state of the public one, the
@@ -182,7 +183,7 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 		var published []*endpoint.Endpoint
 		for range rapid.IntRange(1, 4).Draw(t, "steps") {
 			all := drawObjects(t)
-			facts := drawFacts(t, all, c.Targets["hub"].Static)
+			facts := drawFacts(t, all, c.Targets)
 			facts.Published = records(published...)
 			r, err := p.Adjust(endpointsOf(t, all), facts)
 			if err != nil {
@@ -201,8 +202,8 @@ func drawConfigByNamespace(t *rapid.T) policy.Config {
 	c := policy.Config{
 		Overrides: policy.Overrides{Prefer: &on, Share: &on},
 		Names:     policy.Names{Exclusive: new(false)},
-		Targets: map[string]policy.Target{"hub": {
-			Static: []string{"203.0.113.10", "203.0.113.11"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
+		Targets: tree.Targets{"hub": {
+			Static: []string{"203.0.113.10", "203.0.113.11"}, Check: &tree.Check{TCP: 443, Every: time.Second, Failures: 3},
 		}},
 		Views: []policy.View{{Name: "public", Zones: []string{"example.org"}}},
 	}
@@ -228,7 +229,7 @@ func drawConfigByNamespace(t *rapid.T) policy.Config {
 }
 
 // drawFacts returns the objects with their readiness, and draws the results of the health checks of the hub's addresses.
-func drawFacts(t *rapid.T, all []drawnObject, hubAddresses []string) policy.Facts {
+func drawFacts(t *rapid.T, all []drawnObject, targets tree.Targets) policy.Facts {
 	claims := []*claim.Claim{}
 	states := map[claim.Ref]health.State{}
 	for _, o := range all {
@@ -236,13 +237,14 @@ func drawFacts(t *rapid.T, all []drawnObject, hubAddresses []string) policy.Fact
 		states[o.Ref] = o.state
 	}
 	anyState := rapid.SampledFrom([]health.State{health.Up, health.Down, health.Recovering, health.Unknown})
-	hubStates := rapid.SliceOfN(anyState, len(hubAddresses), len(hubAddresses)).Draw(t, "hub")
+	hubStates := map[string]health.State{}
+	for _, address := range targets["hub"].Static {
+		hubStates[address] = anyState.Draw(t, "hub")
+	}
 	return policy.Facts{
-		Claims: objects(claims...),
-		Ready:  func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
-		Check: func(_, address string, _ time.Duration) (health.State, error) {
-			return hubStates[slices.Index(hubAddresses, address)], errors.New("refused")
-		},
+		Claims:  objects(claims...),
+		Ready:   func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
+		Targets: treetest.Checked(targets, hubStates),
 	}
 }
 

@@ -135,8 +135,8 @@ func (p *publisher) publishAddresses(recs []rec) error {
 		return p.rewriteAddresses(recs)
 	}
 	mayHaveUnwanted = mayHaveUnwanted || p.host.hasStrayAddress()
-	if action == Rewrite && p.verdict.winner.answer.isCombined {
-		return p.rewriteOwnToCombined(func() error { return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted) })
+	if action == Rewrite {
+		return p.rewriteOwn(func() error { return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted) })
 	}
 	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted)
 }
@@ -146,24 +146,7 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 	if why := p.inView.whyContributorIsUncertain(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
-	if p.verdict.winner.answer.isOfSite() {
-		values, unknownTypes, why := p.host.run.site(p.verdict.winner.answer)
-		return p.emitKnown(recs, values, unknownTypes, why)
-	}
-	if p.verdict.winner.answer.isCombined {
-		return p.rewriteToCombined(recs, nil)
-	}
-
-	values, why := p.resolve(p.verdict.winner.answer)
-	if why != "" {
-		return p.holdAddresses(recs, why)
-	}
-	values, err := p.healthyAddresses(&recs[0], values)
-	if err != nil {
-		return err
-	}
-	p.emitAnswer(recs, values.withIPv6(p.ownIPv6(recs)))
-	return nil
+	return p.rewrite(recs, nil)
 }
 
 // publishOwnAddresses publishes the objects' own addresses. mayHaveUnwanted means that recs may contain further addresses, and
@@ -225,29 +208,6 @@ func relabeled(recs []rec, ref *claim.Ref) []rec {
 	}
 	return recs
 }
-
-// resolve returns the values of a target for this name. If they cannot be used, why is the reason, and the name is held.
-func (p *publisher) resolve(a *answer) (values *answer, why string) {
-	if a.follows { // the target takes its values from a Service or Gateway
-		var note string
-		a, note = p.host.run.followed(a)
-		if current := p.host.run.objects[a.name]; current.IsGone && p.host.run.isLocal(p.view.name) { // a new replica knows no last address
-			return nil, current.whyUnknown(a.name)
-		}
-		if note != "" {
-			p.verdict.addHealthNote(note)
-		}
-	}
-	if a.invalid != "" {
-		return nil, a.invalid
-	}
-	if slices.Contains(a.host, p.host.name) {
-		return nil, whyNotToItself
-	}
-	return a, ""
-}
-
-const whyNotToItself = "a CNAME cannot point to itself; add a separate rule for the name of the target"
 
 // keep publishes the records unchanged, as far as DNS allows them together.
 func (p *publisher) keep(recs []rec) {
@@ -314,18 +274,13 @@ func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 	return p.view.ttl
 }
 
-// emit publishes one record, with the labels and properties of rc. If the verdict's target has nat, the targets are translated.
+// emit publishes one record, with the labels and properties of rc.
 func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL) {
-	if p.selected != nil { // a combined target gets all of them at once
+	if p.selected != nil { // the target gets all of them at once
 		selected := *rc
 		selected.typ, selected.targets = typ, targets
 		p.selected.recs, p.selected.values = append(p.selected.recs, selected), append(p.selected.values, targets...)
 		return
-	}
-	if p.verdict.translates() && !p.verdict.winner.answer.isCombined && isAddressType(typ) {
-		if targets = p.translate(targets); len(targets) == 0 {
-			return
-		}
 	}
 	ep := p.part.newEndpoint(rc.ep)
 	ep.DNSName = p.host.name

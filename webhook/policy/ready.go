@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -186,80 +185,4 @@ func (v *view) cacheTime(o *outcome, recs []rec) time.Duration {
 		ttl = max(ttl, recs[i].ttl)
 	}
 	return time.Duration(ttl) * time.Second
-}
-
-// healthyAddresses returns an answer without the addresses that fail their health check. At least one of each family is kept.
-func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
-	if !a.checked || p.host.run.facts.Check == nil {
-		return a, nil
-	}
-	p.isMeasured = true
-	v4, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeA)
-	if err != nil {
-		return nil, err
-	}
-	v6, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeAAAA)
-	if err != nil {
-		return nil, err
-	}
-	healthy := *a
-	healthy.v4, healthy.v6 = v4, v6
-	return &healthy, nil
-}
-
-// healthyOfFamily returns the addresses of an answer to publish in the record of one type, and adds messages about the others.
-func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, error) {
-	// An address that the view does not allow must not replace the last allowed address.
-	allowed := p.view.addresses.filter(typ, a.values(typ))
-	if len(allowed) < 2 { // the last address is published even if its check fails
-		return a.values(typ), nil
-	}
-
-	existing, err := p.existing(rc, onlyType(typ))
-	if err != nil {
-		return nil, err
-	}
-	var published []string
-	var ttl time.Duration
-	for _, ep := range existing {
-		published = append(published, ep.Targets...)
-		ttl = max(ttl, time.Duration(ep.RecordTTL)*time.Second)
-	}
-
-	failing := map[string]string{} // the text for the message, by address
-	chosen := health.Choose(allowed, published, func(address string) health.State {
-		state, err := p.host.run.facts.Check(a.name, address, ttl)
-		switch {
-		case err == nil && state != health.Down:
-			return state
-		case state == health.Unknown:
-			failing[address] = fmt.Sprintf("%s (%v; the check has never succeeded, so it changes nothing)", address, err)
-		default:
-			failing[address] = fmt.Sprintf("%s (%v)", address, err)
-		}
-		return state
-	})
-
-	p.verdict.reportFailing(a.name, failing, len(failing) == len(allowed))
-	for _, address := range allowed {
-		if failing[address] == "" && !slices.Contains(chosen, address) {
-			p.verdict.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
-				"It is published when it has done so for as long as resolvers cache answers")
-		}
-	}
-	return chosen, nil
-}
-
-// reportFailing adds a message about the addresses of a target that fail their check.
-func (v *verdict) reportFailing(target string, failing map[string]string, allFail bool) {
-	if len(failing) == 0 {
-		return
-	}
-	message := "the health check of target " + target + " fails for " + strings.Join(slices.Sorted(maps.Values(failing)), ", ")
-	if allFail {
-		message += ": no address responds, so the published addresses are kept"
-	} else {
-		message += ". Such an address is published only if no other address passes"
-	}
-	v.addHealthNote(message)
 }

@@ -1,8 +1,6 @@
 package policy_test
 
 import (
-	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
 // If two objects have one name, the address of the one with ready endpoints is published.
@@ -101,8 +101,8 @@ func TestUnknownReadinessChangesNothing(t *testing.T) {
 // A name has the addresses of its target that respond. Addresses of unknown health are kept unchanged.
 func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"})
-	config.Targets = map[string]policy.Target{"hub": {
-		Static: []string{"203.0.113.2", "203.0.113.1", "2001:db8::1"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
+	config.Targets = tree.Targets{"hub": {
+		Static: []string{"203.0.113.2", "203.0.113.1", "2001:db8::1"}, Check: &tree.Check{TCP: 443, Every: time.Second, Failures: 3},
 	}}
 
 	for _, tt := range []struct {
@@ -156,51 +156,45 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			facts := policy.Facts{Published: records(), Check: func(target, address string, ttl time.Duration) (health.State, error) {
-				if i := slices.Index([]string{"203.0.113.1", "203.0.113.2"}, address); i >= 0 && target == "hub" {
-					hasNeverAnswered := tt.neverAnswered && tt.states[i] == health.Unknown
-					if tt.states[i] == health.Down || hasNeverAnswered {
-						return tt.states[i], errors.New("refused")
-					}
-					return tt.states[i], nil
-				}
-				t.Errorf("Check was called for %s of %s", address, target)
-				return health.Up, nil
-			}}
+			states := map[string]health.State{"203.0.113.1": tt.states[0], "203.0.113.2": tt.states[1]}
+			if tt.neverAnswered {
+				states["203.0.113.2"] = treetest.NeverAnswered
+			}
+			facts := policy.Facts{Published: records(), Targets: treetest.Checked(config.Targets, states)}
 			if tt.existing != "" {
 				facts.Published = records(ep(shop + " A " + tt.existing))
 			}
 			r := adjust(t, config, facts, ep(shop+" A 10.0.0.9"))
 			same(t, r.Endpoints, eps(ep(shop+" A "+tt.want), ep(shop+" AAAA 2001:db8::1")))
-			if got := r.Decisions[0]; !strings.Contains(got.String(), tt.message) || got.Site != "hub" {
-				t.Errorf("the decision is %q, want %q, of target %q", got, tt.message, got.Site)
+			if got := r.Decisions[0]; !strings.Contains(got.String(), tt.message) || got.Follows != "hub" {
+				t.Errorf("the decision is %q, want %q, of target %q", got, tt.message, got.Follows)
 			}
 		})
 	}
 }
 
 func TestChecksAreValidated(t *testing.T) {
-	for want, target := range map[string]policy.Target{
+	for want, target := range map[string]tree.Target{
 		"requires several static addresses of one family, or a place in first or all": {
-			Static: []string{"203.0.113.1", "2001:db8::1"}, Check: &policy.Check{TCP: 443},
+			Static: []string{"203.0.113.1", "2001:db8::1"}, Check: &tree.Check{TCP: 443},
 		},
 		"set either tcp or https, not both": {
-			Check: &policy.Check{TCP: 443, HTTPS: "www.example.org/"},
+			Check: &tree.Check{TCP: 443, HTTPS: "www.example.org/"},
 		},
-		"must have tcp with a port, such as 443, or https with a host name and a path": {Check: &policy.Check{}},
-		`targets.hub.check.tcp: "70000"`:                                               {Check: &policy.Check{TCP: 70000}},
-		`targets.hub.check.https: "/healthz"`:                                          {Check: &policy.Check{HTTPS: "/healthz"}},
+		"must have tcp with a port, such as 443, or https with a host name and a path": {Check: &tree.Check{}},
+		`targets.hub.check.tcp: "70000"`:                                               {Check: &tree.Check{TCP: 70000}},
+		`targets.hub.check.https: "/healthz"`:                                          {Check: &tree.Check{HTTPS: "/healthz"}},
 		`targets.hub.check.every: "10ms"`: {
-			Check: &policy.Check{TCP: 443, Every: 10 * time.Millisecond},
+			Check: &tree.Check{TCP: 443, Every: 10 * time.Millisecond},
 		},
-		`targets.hub.check.failures: "0"`: {Check: &policy.Check{TCP: 443}},
-		"has no effect with wanIP":        {WANIP: &policy.WANIP{}, Check: &policy.Check{TCP: 443}},
+		`targets.hub.check.failures: "0"`: {Check: &tree.Check{TCP: 443}},
+		"has no effect with wanIP":        {WANIP: &tree.WANIP{}, Check: &tree.Check{TCP: 443}},
 	} {
 		if target.Static == nil && target.WANIP == nil {
 			target.Static = []string{"203.0.113.1", "203.0.113.2"}
 		}
 		c := oneView()
-		c.Targets = map[string]policy.Target{"hub": target}
+		c.Targets = tree.Targets{"hub": target}
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/idn"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // allViews is the view of a record that is for all views.
@@ -200,18 +201,18 @@ func canonicalTarget(typ, t string) (parsedType, text string, err error) {
 		if err == nil {
 			text, err = backend.Name(t)
 		}
-		if err == nil && !isHost(text) {
-			err = errNoAddress
+		if err == nil && !recordvalue.IsHost(text) {
+			err = recordvalue.ErrNoAddress
 		}
 		return typ, text, err
 	}
-	return parseValue(t)
+	return recordvalue.ParseTarget(t)
 }
 
 // isCanonical reports, without allocating, whether a target is certainly in canonical form.
 func isCanonical(typ, t string) bool {
 	if typ == endpoint.RecordTypeCNAME {
-		return isPlainName(t) && isHost(t)
+		return isPlainName(t) && recordvalue.IsHost(t)
 	}
 	a, err := netip.ParseAddr(t)
 	wantsIPv4 := typ == endpoint.RecordTypeA

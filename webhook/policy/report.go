@@ -2,7 +2,6 @@ package policy
 
 import (
 	"slices"
-	"strings"
 )
 
 // decision describes a verdict about the host for users.
@@ -29,9 +28,8 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	}
 
 	if decided.action == Rewrite {
-		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
-		if len(decided.own) == 1 {
-			out.Own = strings.Join(decided.own[0], ",")
+		if decided.winner.answer.canChange() {
+			out.Follows, out.Own = decided.winner.answer.name, decided.own
 		}
 		out.HasLostAddress = hv.rewritesLostAddress(decided)
 		if out.HasLostAddress && out.Share != nil {
@@ -47,8 +45,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	out.Detail = hv.host.detailOf(decided)
 	if out.Detail != nil {
 		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason || isHeld && hv.host.awaitsOwner()
-		awaitsDetection := isHeld && (decided.isPending || hv.host.run.sites[out.Site].V4.IsPending)
-		out.Detail.IsLagging = awaitsObjects || awaitsDetection
+		out.Detail.IsLagging = awaitsObjects || isHeld && decided.isPending
 	}
 	return out
 }

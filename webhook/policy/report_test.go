@@ -8,12 +8,16 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
 func TestWhatADecisionTellsItsCaller(t *testing.T) {
 	const front, moved = "ingress/a/x 10.0.0.1", "ingress/a/x 10.0.0.2"
 	const site = "targets: {hub: {wanIP: {}}}"
-	detecting := policy.Facts{Site: func(string) policy.Site { return policy.Site{V4: policy.Reading{IsPending: true}} }}
+	pending := tree.Reading{Value: tree.Unknown("")}
+	pending.IsPending = true
+	detecting := policy.Facts{Targets: treetest.Reading(situation{config: site}.configuration(t).Targets, pending, nil)}
 	for name, s := range map[string]situation{
 		"published":             {objects: front, reported: front},
 		"an omitted address":    {objects: front + " 10.0.0.2", reported: front, want: "unreported"},
@@ -44,7 +48,7 @@ func TestWhatADecisionTellsItsCaller(t *testing.T) {
 			d.Detail = &policy.Detail{}
 		}
 		for flag, got := range map[string]bool{
-			"unreported": d.Unreported, "site": d.Site == "hub", "lagging": d.Detail.IsLagging,
+			"unreported": d.Unreported, "site": d.Follows == "hub", "lagging": d.Detail.IsLagging,
 			"paused": d.Detail.Paused, "dropped": len(d.Detail.Dropped) == 1, "conflict": d.Detail.Conflict != "",
 		} {
 			if got != strings.Contains(s.want, flag) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // listingConfig returns two views, of which the first lists two hosts and drops all others.
@@ -21,7 +22,7 @@ func listingConfig() policy.Config {
 			}},
 			{Name: "internal", Zones: []string{"example.org"}},
 		},
-		Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "spare": {Static: []string{"203.0.113.11"}}},
+		Targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}, "spare": {Static: []string{"203.0.113.11"}}},
 	}
 }
 

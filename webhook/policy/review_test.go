@@ -228,7 +228,7 @@ func TestWhyAnUnreportedRecordStays(t *testing.T) {
 		},
 		"its target is unknown": {
 			rules: allToHub, config: "targets: {hub: {wanIP: {}}}", objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1",
-			cause: retention.Held, says: "the site's address is unknown",
+			cause: retention.Held, says: "the address of target hub is unknown",
 		},
 		"its object is published with other values": {
 			objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1", cause: retention.NoObjectLeft,

@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/internal/pattern"
-	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/policy/combine"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // view is a compiled View.
@@ -77,9 +77,10 @@ func compile(c Config) *Policy {
 		selections:             c.selections(),
 		fingerprint:            c.fingerprint(),
 	}
-	combined := Combined(c.Targets)
-	for name, t := range c.Targets {
-		p.targets[name] = compileTarget(name, t, combined)
+	for _, n := range tree.New(c.Targets, tree.Input{}, nil).Nodes() {
+		a := answerOf(n.Values)
+		a.name, a.private, a.target = n.Name(), n.MayBePrivate, n
+		p.targets[a.name] = a
 	}
 
 	for _, v := range c.Views {
@@ -107,34 +108,6 @@ func compile(c Config) *Policy {
 		p.viewNames = append(p.viewNames, v.Name)
 	}
 	return p
-}
-
-func compileTarget(name string, t Target, combined combine.Targets) *answer {
-	a, bad, err := parseAnswer(t.Static)
-	if err != nil {
-		a = &answer{invalid: fmt.Sprintf("%q is no target: %v", t.Static[bad], err)}
-	}
-	if t.NAT != nil {
-		a = parseNAT(t.NAT, "", new(setting.Errors))
-	}
-	a.name = name
-	a.isCombined = t.IsCombined()
-	a.checked = t.Check != nil && !a.isCombined && t.WANIP == nil
-	a.usesOwn = t.NAT != nil || combined.UsesOwn(name)
-
-	if t.WANIP != nil {
-		hasAllFamilies := len(t.WANIP.Families) == 0
-		a.wan = wan{
-			target: name,
-			v4:     hasAllFamilies || slices.Contains(t.WANIP.Families, familyIPv4),
-			v6:     hasAllFamilies || slices.Contains(t.WANIP.Families, familyIPv6),
-		}
-	}
-	if _, object := t.Follows(); object != nil || a.isCombined {
-		a.follows = true
-		a.private = true // its addresses may be private
-	}
-	return a
 }
 
 // fingerprint returns the first 8 bytes of the configuration's hash, in hexadecimal.
@@ -189,7 +162,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		out.hosts = append(out.hosts, g)
 	}
 	for _, s := range r.Match.TargetCIDRs {
-		p, _ := parsePrefix(s)
+		p, _ := recordvalue.ParsePrefix(s)
 		out.cidrs = append(out.cidrs, p)
 	}
 	return out

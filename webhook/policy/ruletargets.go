@@ -23,8 +23,8 @@ func (t ruleTargets) Identity(r ruleedit.Rule) string {
 	switch o := t.outcomeOf(r); {
 	case o.action != Rewrite:
 		return string(o.action)
-	case o.answer.nat != nil:
-		return o.answer.nat.String()
+	case o.answer.target.Mapping != nil:
+		return o.answer.target.Mapping.String()
 	case o.translates():
 		return "target " + o.answer.name
 	default:

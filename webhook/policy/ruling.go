@@ -201,9 +201,9 @@ func (req *requestInView) hasAllowedAddress(o *outcome) bool {
 
 // mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown. A combined target has the addresses
 // that DNS or a failure give it, so these never show that the configuration excludes a name.
-func (r *run) mayAllowTarget(v *view, target *answer) bool {
-	values := r.valuesOf(target)
-	return len(values) == 0 || target.isCombined || v.addresses.allowsAny(values)
+func (r *run) mayAllowTarget(v *view, a *answer) bool {
+	values := r.valuesOf(a)
+	return len(values) == 0 || a.target != nil && a.target.IsCombined() || v.addresses.allowsAny(values)
 }
 
 // mayKeep reports whether an outcome publishes one of the object's own targets in the view, unchanged or translated.
@@ -211,10 +211,10 @@ func (v *view) mayKeep(o *outcome, target string) bool {
 	switch {
 	case o.action == Keep, o.keepsAsIPv6(target):
 		return v.addresses.allows(target)
-	case o.translates() && o.answer.isCombined: // its members can change at any time
+	case o.translates() && o.answer.target.Mapping == nil: // its members can change at any time
 		return true
 	case o.translates():
-		address, ok := o.answer.nat.Map(target)
+		address, ok := o.answer.target.Mapping.Map(target)
 		return ok && v.addresses.allows(address)
 	}
 	return false

@@ -12,15 +12,13 @@ type run struct {
 	facts         Facts
 	danglingEdits []danglingEdit // the names that these edits would change are held
 
-	grants       grants
-	suggestions  map[string]string          // similar classes, by the unknown class
-	sites        map[string]Site            // by target, so that all names get the same addresses
-	objects      map[string]ObjectAddresses // by target, for the same reason
-	descriptions map[described]description  // nil until it is needed
-	unreadable   map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
-	addresses    map[namespacedAddress]bool // of all objects; nil until they are needed
-	selecting    map[conditionIn]bool       // whether a condition selects any object; nil until it is needed
-	standings    standings                  // what Parts.Owners needs of the decisions so far
+	grants      grants
+	suggestions map[string]string // similar classes, by the unknown class
+	replies     map[question]*reply
+	unreadable  map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
+	addresses   map[namespacedAddress]bool // of all objects; nil until they are needed
+	selecting   map[conditionIn]bool       // whether a condition selects any object; nil until it is needed
+	standings   standings                  // what Parts.Owners needs of the decisions so far
 }
 
 func newRun(p *Policy, f Facts) *run {
@@ -30,8 +28,7 @@ func newRun(p *Policy, f Facts) *run {
 		danglingEdits: compileEdits(f.Dangling),
 		grants:        grants{all: p.grants, namespaceLabels: f.NamespaceLabels, permissions: map[string][]permission{}},
 		suggestions:   map[string]string{},
-		sites:         map[string]Site{},
-		objects:       map[string]ObjectAddresses{},
+		replies:       map[question]*reply{},
 		unreadable:    p.unreadableKinds(f.Claims),
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // situation is a row of a table about www.example.org. The elements of its lists are separated by semicolons.
@@ -59,7 +60,7 @@ func (s situation) configuration(t *testing.T) policy.Config {
 	}
 	if c.Targets == nil {
 		c.Targets = withNAT().Targets
-		c.Targets["lan"] = policy.Target{Static: []string{"10.9.9.9"}}
+		c.Targets["lan"] = tree.Target{Static: []string{"10.9.9.9"}}
 	}
 	return c
 }

@@ -9,6 +9,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // A target must be an address or a host name, without a port, a path or other parts of a URL.
@@ -16,7 +18,7 @@ func TestATargetIsAnAddressOrAHostNameAlone(t *testing.T) {
 	t.Parallel()
 	validate := func(value string) string {
 		c := hubAndSpoke()
-		c.Targets["hub"] = policy.Target{Static: []string{value}}
+		c.Targets["hub"] = tree.Target{Static: []string{value}}
 		invalid := mistakes(c.Validate())
 		warnings := mistakes(errors.Join(c.Doubts()...))
 		if found := append(invalid, warnings...); len(found) > 0 {
@@ -123,7 +125,7 @@ func TestReportedTargetsAreNormalizedOrHeld(t *testing.T) {
 
 func TestWhichNamesCanBeATarget(t *testing.T) {
 	for name, want := range map[string]bool{"lb.test": true, "lb": false, "a/b.test": false, "10.0.0.300": false, "lb.1a": true} {
-		if got := policy.IsHostName(name); got != want {
+		if got := recordvalue.IsHostName(name); got != want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

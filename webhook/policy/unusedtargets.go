@@ -31,7 +31,7 @@ func (c Config) UnusedTargets(objects claim.Facts) []error {
 	}
 
 	used := slices.DeleteFunc(slices.Collect(maps.Keys(c.Targets)), func(name string) bool { _, isUnused := unused[name]; return isUnused })
-	for member := range Reached(c.Targets, used...) {
+	for member := range c.Targets.Reached(used...) {
 		delete(unused, member)
 	}
 

@@ -4,14 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Validate returns all mistakes in the configuration, as joined setting.Error values.
@@ -34,114 +34,15 @@ func (c Config) Validate() error {
 	c.Names.validate("names", &errs)
 	c.Filters.validate(&errs)
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
-		c.Targets[name].validate("targets", name, c.Targets, &errs)
+		if !isWord(name) || name == string(Keep) {
+			errs.Add("targets", name, `must be a name of lower-case letters, digits, "-" and "_" that is not "keep"`)
+		}
+		c.Targets.Validate(name, &errs)
 	}
 	return errors.Join(errs...)
 }
 
-func (t Target) validate(path, name string, targets map[string]Target, errs *setting.Errors) {
-	if !isWord(name) || name == string(Keep) {
-		errs.Add(path, name, `must be a name of lower-case letters, digits, "-" and "_" that is not "keep"`)
-	}
-	path += "." + name
-
-	kind, object := t.Follows() // the Service or Gateway whose addresses the target has, if any
-	hasServiceAndGateway := t.Service != nil && t.Gateway != nil
-	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || hasServiceAndGateway
-	switch {
-	case t.IsCombined():
-		t.validateCombined(path, name, targets, errs)
-	case t.NAT != nil:
-		t.validateNAT(path, errs)
-	case object != nil && hasFurtherSource:
-		errs.Add(path+"."+kind, "", "set only one of static, wanIP, service and gateway")
-	case object != nil:
-		object.validate(path+"."+kind, errs)
-		if t.Check != nil {
-			t.Check.validate(path+".check", nil, errs)
-		}
-	case t.WANIP != nil && len(t.Static) > 0:
-		errs.Add(path+".wanIP", "", "set either static or wanIP, not both")
-	case t.WANIP != nil:
-		t.WANIP.validate(path+".wanIP", errs)
-		if t.Check != nil && isMember(targets, name) {
-			t.Check.validate(path+".check", nil, errs)
-		} else if t.Check != nil {
-			errs.Add(path+".check", "", "has no effect with wanIP, unless the target is in first or all, because a site has only one address")
-		}
-	case len(t.Static) == 0:
-		errs.Add(path+".static", "",
-			"must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service, gateway, nat, first, all, resolve or hostPart instead")
-	default:
-		t.validateStatic(path, isMember(targets, name), errs)
-	}
-}
-
-func (t Target) validateStatic(path string, isMember bool, errs *setting.Errors) {
-	if _, invalidIndex, err := parseAnswer(t.Static); err != nil {
-		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[invalidIndex]) // Config.Doubts warns about this value
-		if !isTolerated {
-			errs.Add(fmt.Sprintf("%s.static[%d]", path, invalidIndex), t.Static[invalidIndex], err.Error())
-		}
-	}
-	switch {
-	case t.Check != nil && isMember && !t.isHostName():
-		t.Check.validate(path+".check", nil, errs)
-	case t.Check != nil:
-		t.Check.validate(path+".check", t.Static, errs)
-	}
-}
-
-// validate validates a target's health check. static are the target's fixed values, or nil if one address is enough.
-func (c Check) validate(path string, static []string, errs *setting.Errors) {
-	a, _, err := parseAnswer(static)
-	hasValidStatic := err == nil && static != nil
-	if hasValidStatic && len(a.v4) < 2 && len(a.v6) < 2 {
-		errs.Add(path, strings.Join(static, ", "),
-			"requires several static addresses of one family, or a place in first or all, because a name's last address is never removed")
-	}
-	switch {
-	case c.TCP != 0 && c.HTTPS != "":
-		errs.Add(path+".https", c.HTTPS, "set either tcp or https, not both")
-	case c.HTTPS != "":
-		if u, err := c.URL(); err != nil || u.Host == "" || u.User != nil {
-			errs.Add(path+".https", c.HTTPS, "must be a host name and a path, such as www.example.org/healthz")
-		}
-	case c.TCP == 0:
-		errs.Add(path, "", "must have tcp with a port, such as 443, or https with a host name and a path")
-	case c.TCP < 1 || c.TCP > 65535:
-		errs.Add(path+".tcp", c.TCP, "must be a port from 1 to 65535")
-	}
-
-	if c.Every < time.Second {
-		errs.Add(path+".every", c.Every, "must be 1s or more")
-	}
-	if c.Failures < 1 {
-		errs.Add(path+".failures", c.Failures, "must be 1 or more")
-	}
-}
-
-// URL returns the URL that an https check requests.
-func (c Check) URL() (*url.URL, error) {
-	return url.Parse("https://" + strings.TrimPrefix(c.HTTPS, "https://"))
-}
-
-func (w WANIP) validate(path string, errs *setting.Errors) {
-	for _, f := range []struct{ field, value string }{{"namespace", w.Namespace}, {"name", w.Name}} {
-		name, err := backend.Name(f.value)
-		isValid := err == nil && name == f.value
-		if f.value != "" && !isValid {
-			errs.Add(path+"."+f.field, f.value, "must be a Kubernetes object name: lower-case letters, digits, \"-\" and \".\"")
-		}
-	}
-	for i, f := range w.Families {
-		if f != familyIPv4 && f != familyIPv6 {
-			errs.Add(fmt.Sprintf("%s.families[%d]", path, i), f, "must be ipv4 or ipv6")
-		}
-	}
-}
-
-func (v View) validate(path string, targets map[string]Target, errs *setting.Errors) {
+func (v View) validate(path string, targets tree.Targets, errs *setting.Errors) {
 	if !isWord(v.Name) {
 		errs.Add(path+".name", v.Name, `must be a name of lower-case letters, digits, "-" and "_"`)
 	}
@@ -183,13 +84,13 @@ func (v View) CatchAll() int {
 	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.MatchesEverything() })
 }
 
-func (r Rule) validate(path string, targets map[string]Target, errs *setting.Errors) {
+func (r Rule) validate(path string, targets tree.Targets, errs *setting.Errors) {
 	switch r.Action {
 	case Rewrite:
 		if r.Target == "" {
-			errs.Add(path+".target", "", "a rewrite needs a target; "+adviceOnTargets(targets))
+			errs.Add(path+".target", "", "a rewrite needs a target; "+targets.Advice())
 		} else if _, ok := targets[r.Target]; !ok {
-			errs.Add(path+".target", r.Target, "no such target; "+adviceOnTargets(targets))
+			errs.Add(path+".target", r.Target, "no such target; "+targets.Advice())
 		}
 	case Keep, Drop:
 		if r.Target != "" {
@@ -212,11 +113,17 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.EvenWithoutObject {
 		r.validateListing(path, errs)
 	}
-	if r.Action == Rewrite && (targets[r.Target].NAT != nil || Combined(targets).UsesOwn(r.Target)) {
-		r.validateWithNAT(path, errs)
+	if r.Action == Rewrite && targets.UsesOwn(r.Target) {
+		needsAddress := "must be removed: target " + r.Target + " needs the address of an object"
+		if r.EvenWithoutAddress {
+			errs.Add(path+".evenWithoutAddress", "true", needsAddress)
+		}
+		if r.EvenWithoutObject {
+			errs.Add(path+".evenWithoutObject", "true", needsAddress)
+		}
 	}
 
-	rewritesToAddresses := r.Action == Rewrite && !targets[r.Target].isHostName()
+	rewritesToAddresses := r.Action == Rewrite && !targets[r.Target].IsHostName()
 	if r.KeepIPv6 && !rewritesToAddresses {
 		errs.Add(path+".keepIPv6", "true", "requires action rewrite, and a target with addresses: a CNAME cannot have others beside it")
 	}
@@ -225,12 +132,6 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	}
 	validateTTL(path+".ttl", r.TTL, errs)
 	r.Match.validate(path+".match", errs)
-}
-
-// isHostName reports whether the target is a valid static host name.
-func (t Target) isHostName() bool {
-	a, _, err := parseAnswer(t.Static)
-	return err == nil && len(a.host) > 0
 }
 
 func (s *Share) validate(path string, action Action, errs *setting.Errors) {
@@ -278,7 +179,7 @@ func (m Match) validate(path string, errs *setting.Errors) {
 		}
 	}
 	for i, s := range m.TargetCIDRs {
-		if _, err := parsePrefix(s); err != nil {
+		if _, err := recordvalue.ParsePrefix(s); err != nil {
 			errs.Add(fmt.Sprintf("%s.targetCIDRs[%d]", path, i), s, err.Error())
 		}
 	}
@@ -323,22 +224,6 @@ func (m Match) MatchesEverything() bool {
 	return !byName && !byObject && !byController && !byMetadata && !bySelector && !byAddress
 }
 
-// parsePrefix parses an address range, or a single address as a range of one.
-func parsePrefix(s string) (netip.Prefix, error) {
-	if a, err := netip.ParseAddr(s); err == nil && a.Zone() == "" {
-		a = a.Unmap()
-		return netip.PrefixFrom(a, a.BitLen()), nil
-	}
-	p, err := netip.ParsePrefix(s)
-	switch {
-	case err != nil || p.Addr().Is4In6():
-		return p, errors.New("must be an address range like 10.0.0.0/8 or fd00::/8")
-	case p != p.Masked():
-		return p, fmt.Errorf("has bits set after its length; must be %s", p.Masked())
-	}
-	return p, nil
-}
-
 func validateTTL(field string, ttl time.Duration, errs *setting.Errors) {
 	isValid := ttl >= time.Second && ttl <= backend.MaxTTL && ttl%time.Second == 0
 	if ttl != 0 && !isValid {
@@ -349,12 +234,5 @@ func validateTTL(field string, ttl time.Duration, errs *setting.Errors) {
 // isWord reports whether s is valid as the name of a view or target. Such a name can be distinguished from set identifiers ("view/own"),
 // lists with commas, and host names, which have dots.
 func isWord(s string) bool {
-	return s != "" && len(s) <= maxLabelLength && consistsOf(s, hostBytes)
-}
-
-func adviceOnTargets(targets map[string]Target) string {
-	if len(targets) == 0 {
-		return "define it under targets"
-	}
-	return "must be one of: " + strings.Join(slices.Sorted(maps.Keys(targets)), ", ")
+	return s != "" && len(s) <= maxLabelLength && recordvalue.ConsistsOf(s, recordvalue.HostBytes)
 }

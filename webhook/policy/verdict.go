@@ -80,16 +80,16 @@ type verdict struct {
 	conflict  string       // a message about claims that contradict each other
 	chosen    string       // a message that names the object of the preferred kind
 	failing   string       // a message about failed health checks, or objects without ready endpoints
-	members   string       // what the members of a combined target do
+	members   string       // see Detail.Members
 	note      string       // any other message
 	needReady []claim.Ref  // the objects of which at least one must have ready endpoints
 	dropped   []claim.Ref  // the objects that the view drops, although it publishes the host for another one
 	isPaused  bool         // the host is held by the annotation webhook-pause
 	holds     holding
 
-	isSuspicious bool       // the host is held by a dangling edit
-	isPending    bool       // a hold is only for an address that has just been asked for
-	own          [][]string // the values from which a combined target has derived its own, for each set identifier
+	isSuspicious bool     // the host is held by a dangling edit
+	isPending    bool     // a hold is only for an address that has just been asked for
+	own          []string // see Decision.Own
 }
 
 // holding is whether existing records are left unchanged.
@@ -144,7 +144,7 @@ func (req *requestInView) withOverrides(o outcome) outcome {
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
 		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway}
-	case req.overrides.answer != nil && req.overrides.answer.usesOwn: // like keep, it needs an address, and one of a matching Gateway
+	case req.overrides.answer != nil && req.overrides.answer.usesOwn(): // like keep, it needs an address, and one of a matching Gateway
 		return outcome{
 			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway,
 		}

@@ -2,7 +2,6 @@ package policy_test
 
 import (
 	"errors"
-	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -11,31 +10,32 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 )
 
-// atSite returns a configuration that rewrites everything to the site's addresses, by default of both families.
-func atSite(families ...string) policy.Config {
+// atSite returns a configuration that rewrites everything to the site's addresses.
+func atSite() policy.Config {
 	c := oneView(policy.Rule{Action: policy.Rewrite, Target: "site"})
-	c.Targets["site"] = policy.Target{WANIP: &policy.WANIP{Name: "spokedns-wan-ip", Families: families}}
+	c.Targets["site"] = tree.Target{WANIP: &tree.WANIP{Name: "spokedns-wan-ip"}}
 	return c
 }
 
-func known(addr string) policy.Reading { return policy.Reading{Addr: netip.MustParseAddr(addr)} }
+func known(addr string) tree.Family { return tree.Family{Addresses: []string{addr}} }
 
-// sites returns a Facts.Site with only the target "site".
-func sites(v4, v6 policy.Reading) func(string) policy.Site {
-	return func(target string) policy.Site {
-		if target != "site" {
-			return policy.Site{}
-		}
-		return policy.Site{V4: v4, V6: v6}
+// sites returns a Facts.Targets in which each site has these addresses.
+func sites(c policy.Config, v4, v6 tree.Family) *tree.Tree {
+	r := tree.Reading{Value: tree.Value{Families: [2]tree.Family{v4, v6}}}
+	if r.HasUnknown() {
+		r.Why = "stale since noon"
 	}
+	return treetest.Reading(c.Targets, r, nil)
 }
 
 func TestRewriteToTheSite(t *testing.T) {
 	v4, v6 := known("8.8.8.8"), known("2606:4700::1")
-	absent := policy.Reading{Absent: true}
-	unknown := policy.Reading{Why: "stale since noon"}
+	absent := tree.Family{}
+	unknown := tree.Family{IsUnknown: true}
 	in := func() *endpoint.Endpoint { return ep("www.example.org A 10.0.0.1", from("ingress/a/x"), ttl(60)) }
 	oldA := ep("www.example.org A 9.9.9.9", ttl(60))
 	oldAAAA := ep("www.example.org AAAA 2620:fe::9", ttl(60))
@@ -49,7 +49,7 @@ func TestRewriteToTheSite(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		config    policy.Config
-		v4, v6    policy.Reading
+		v4, v6    tree.Family
 		published []*endpoint.Endpoint
 		want      []*endpoint.Endpoint
 		reason    string // a part of the reason for the hold; empty: not held
@@ -77,7 +77,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        unknown,
 			published: eps(oldA, oldAAAA),
 			want:      eps(a("9.9.9.9"), aaaa("2620:fe::9")),
-			reason:    "A: stale since noon; AAAA: stale since noon",
+			reason:    "stale since noon",
 		},
 		{name: "both unknown and nothing published", config: atSite(), v4: unknown, v6: unknown, want: nil, reason: "stale"},
 		{
@@ -87,7 +87,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        unknown,
 			published: eps(oldA, oldAAAA),
 			want:      eps(a("8.8.8.8"), aaaa("2620:fe::9")),
-			reason:    "AAAA: stale since noon",
+			reason:    "stale since noon",
 		},
 		{
 			name:      "IPv6 unknown and not published",
@@ -96,7 +96,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        unknown,
 			published: eps(oldA),
 			want:      eps(a("8.8.8.8")),
-			reason:    "AAAA",
+			reason:    "stale",
 		},
 		{
 			name:      "IPv4 unknown",
@@ -105,7 +105,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        v6,
 			published: eps(oldA),
 			want:      eps(a("9.9.9.9"), aaaa("2606:4700::1")),
-			reason:    "A: stale",
+			reason:    "stale since noon",
 		},
 		{
 			name:      "IPv4 unknown, IPv6 absent",
@@ -123,16 +123,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        absent,
 			published: eps(oldA),
 			want:      eps(a("9.9.9.9")),
-			reason:    "no address family",
-		},
-		{
-			name:      "nothing read yet",
-			config:    atSite(),
-			v4:        policy.Reading{},
-			v6:        policy.Reading{},
-			published: eps(oldA),
-			want:      eps(a("9.9.9.9")),
-			reason:    "nothing has been read yet",
+			reason:    "it has no address",
 		},
 		{
 			name:      "a CNAME is kept until both are known",
@@ -141,7 +132,7 @@ func TestRewriteToTheSite(t *testing.T) {
 			v6:        unknown,
 			published: eps(ep("www.example.org CNAME lb.example.net")),
 			want:      eps(ep("www.example.org CNAME lb.example.net", from("ingress/a/x"))),
-			reason:    "AAAA",
+			reason:    "stale",
 		},
 		{
 			name:      "a CNAME is replaced",
@@ -151,34 +142,9 @@ func TestRewriteToTheSite(t *testing.T) {
 			published: eps(ep("www.example.org CNAME lb.example.net")),
 			want:      eps(a("8.8.8.8")),
 		},
-		{
-			name:      "only IPv4 is selected",
-			config:    atSite("ipv4"),
-			v4:        v4,
-			v6:        unknown,
-			published: eps(oldA),
-			want:      eps(a("8.8.8.8")),
-		},
-		{
-			name:      "only IPv6 is selected",
-			config:    atSite("ipv6"),
-			v4:        unknown,
-			v6:        v6,
-			published: eps(oldA),
-			want:      eps(aaaa("2606:4700::1")),
-		},
-		{
-			name:      "the selected family is absent",
-			config:    atSite("ipv6"),
-			v4:        v4,
-			v6:        absent,
-			published: eps(oldA),
-			want:      eps(a("9.9.9.9")),
-			reason:    "no address family",
-		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := adjust(t, c.config, policy.Facts{Site: sites(c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
+			r := adjust(t, c.config, policy.Facts{Targets: sites(c.config, c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), c.want...))
 			d := r.Decisions[1] // the first is about free.example.org
 			isRewrittenToSite := d.Action == policy.Rewrite && d.Target == "site"
@@ -198,6 +164,9 @@ func TestTheSiteIsUnknownWithoutAReader(t *testing.T) {
 	old := ep("www.example.org A 9.9.9.9")
 	r := adjust(t, atSite(), policy.Facts{Published: records(old)}, in)
 	same(t, r.Endpoints, eps(old))
+	if got := r.Decisions[0].String(); !strings.Contains(got, "nothing has been read yet") {
+		t.Errorf("the decision is %q", got)
+	}
 	_, err := compiled(t, atSite()).Adjust(eps(in), policy.Facts{})
 	var unpublished *policy.UnpublishedError
 	if !errors.As(err, &unpublished) || !strings.Contains(err.Error(), "unknown") {
@@ -208,14 +177,14 @@ func TestTheSiteIsUnknownWithoutAReader(t *testing.T) {
 // Rewrites to two sites conflict, even while both addresses are unknown.
 func TestTwoSitesDisagree(t *testing.T) {
 	c := atSite()
-	c.Targets["other"] = policy.Target{WANIP: &policy.WANIP{Name: "other"}}
+	c.Targets["other"] = tree.Target{WANIP: &tree.WANIP{Name: "other"}}
 	c.Views[0].Rules = []policy.Rule{
 		{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Rewrite, Target: "site"},
 		{Action: policy.Rewrite, Target: "other"},
 	}
 	r := adjust(t, c, policy.Facts{
-		Claims: objects(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), ingress("b/y", "nginx", "www.example.org", "10.0.0.2")),
-		Site:   sites(known("8.8.8.8"), policy.Reading{Absent: true}),
+		Claims:  objects(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), ingress("b/y", "nginx", "www.example.org", "10.0.0.2")),
+		Targets: sites(c, known("8.8.8.8"), tree.Family{}),
 	}, ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/a/x")))
 	d := r.Decisions[0]
 	namesConflict := d.Detail != nil && d.Detail.Conflict != ""
@@ -227,7 +196,7 @@ func TestTwoSitesDisagree(t *testing.T) {
 func TestAnAnnotationMayNameTheSite(t *testing.T) {
 	c := atSite()
 	c.Views[0].Rules = []policy.Rule{{Action: policy.Keep}}
-	r := adjust(t, c, policy.Facts{Site: sites(known("8.8.8.8"), policy.Reading{Absent: true})},
+	r := adjust(t, c, policy.Facts{Targets: sites(c, known("8.8.8.8"), tree.Family{})},
 		ep("www.example.org A 10.0.0.1", prop("webhook/target", "site")))
 	same(t, r.Endpoints, eps(ep("www.example.org A 8.8.8.8")))
 }
@@ -235,8 +204,8 @@ func TestAnAnnotationMayNameTheSite(t *testing.T) {
 // An unknown address never leaves a name without an answer. Only known or already published addresses are published.
 func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		reading := func(label string, addrs ...string) policy.Reading {
-			choices := []policy.Reading{{Why: "stale"}, {Absent: true}}
+		reading := func(label string, addrs ...string) tree.Family {
+			choices := []tree.Family{{IsUnknown: true}, {}}
 			for _, addr := range addrs {
 				choices = append(choices, known(addr))
 			}
@@ -249,7 +218,7 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 			nil, eps(ep("www.example.org A 9.9.9.9")), eps(ep("www.example.org AAAA 2620:fe::9")),
 			eps(ep("www.example.org A 9.9.9.9"), ep("www.example.org AAAA 2620:fe::9")), eps(ep("www.example.org CNAME lb.example.net")),
 		}).Draw(t, "published")
-		facts := policy.Facts{Site: sites(v4, v6), Published: records(published...)}
+		facts := policy.Facts{Targets: sites(atSite(), v4, v6), Published: records(published...)}
 		p, err := policy.New(atSite())
 		if err != nil {
 			t.Fatal(err)
@@ -264,10 +233,8 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 		}
 
 		allowed := []string{}
-		for _, r := range []policy.Reading{v4, v6} {
-			if r.Addr.IsValid() {
-				allowed = append(allowed, r.Addr.String())
-			}
+		for _, r := range []tree.Family{v4, v6} {
+			allowed = append(allowed, r.Addresses...)
 		}
 
 		for _, e := range published {

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
 
 // Doubts returns warnings, as setting.Error values: settings that are probably mistakes, but that earlier releases accepted. The rest of
@@ -22,7 +23,7 @@ func (c Config) Doubts() []error {
 	for i, v := range c.Views {
 		path := fmt.Sprintf("views[%d]", i)
 		for j, z := range v.Zones {
-			if name, err := backend.Name(z); err == nil && !isHost(name) {
+			if name, err := backend.Name(z); err == nil && !recordvalue.IsHost(name) {
 				errs.Add(fmt.Sprintf("%s.zones[%d]", path, j), z, "must be the name of a zone, for example example.org")
 			}
 		}
@@ -39,11 +40,7 @@ func (c Config) Doubts() []error {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
-		static := c.Targets[name].Static
-		if _, bad, err := parseAnswer(static); err != nil {
-			errs.Add(fmt.Sprintf("targets.%s.static[%d]", name, bad), static[bad], err.Error())
-		}
-		c.Targets[name].warnOfUnusedReserve("targets."+name, c.Targets, &errs)
+		c.Targets.Doubts(name, &errs)
 	}
 	return errs
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // hubAndSpokeWith returns hubAndSpoke with a value at the path of a field. A kind or a host goes into a new first rule, which drops.
@@ -29,7 +30,7 @@ func hubAndSpokeWith(field, value string) policy.Config {
 	case strings.Contains(field, "hosts"):
 		dropFirst(policy.Match{Hosts: []string{value}})
 	default:
-		c.Targets["hub"] = policy.Target{Static: []string{value}}
+		c.Targets["hub"] = tree.Target{Static: []string{value}}
 	}
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 )
 
@@ -22,7 +23,7 @@ func (c Config) IncludesWithoutAddress() bool {
 
 // mayInclude reports whether external-dns would report the object if it had an address, and rules may publish such objects.
 func (req *requestInView) mayInclude() bool {
-	return req.host.run.policy.includesWithoutAddress && req.claim.LacksAddress(req.host.name) && canHaveAddress(req.host.name)
+	return req.host.run.policy.includesWithoutAddress && req.claim.LacksAddress(req.host.name) && recordvalue.CanHaveAddress(req.host.name)
 }
 
 // mayHavePlaceholder reports whether an object that external-dns omits may need a record in the view.

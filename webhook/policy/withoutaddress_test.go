@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 const wwwHost = "www.example.org"
@@ -130,7 +131,7 @@ func TestReadyAndPreferApplyWithoutAddress(t *testing.T) {
 	route := withoutAddress("ingressroute/a/www")
 	old := ingress("a/www", "nginx", wwwHost, "10.0.0.1")
 	config := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Rewrite, Target: "old"}, including())
-	config.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "old": {Static: []string{"203.0.113.1"}}}
+	config.Targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}, "old": {Static: []string{"203.0.113.1"}}}
 	config.Views[0].Prefer = []string{"ingressroute"}
 	config.Views[0].Rules[1].Ready = true
 	for state, want := range map[health.State]string{health.Up: "203.0.113.10", health.Down: "203.0.113.1"} {
@@ -193,7 +194,7 @@ func TestFilters(t *testing.T) {
 }
 
 func TestMistakesInRewritesAndFilters(t *testing.T) {
-	edge := &policy.Object{Namespace: "infra", Name: "edge"}
+	edge := &tree.Object{Namespace: "infra", Name: "edge"}
 	for field, change := range map[string]func(*policy.Config){
 		"views[0].rules[0].evenWithoutAddress": func(c *policy.Config) {
 			c.Views[0].Rules[0].Action = policy.Keep
@@ -201,15 +202,15 @@ func TestMistakesInRewritesAndFilters(t *testing.T) {
 		},
 		"views[0].rules[0].keepIPv6": func(c *policy.Config) {
 			c.Views[0].Rules[0].KeepIPv6 = true
-			c.Targets["hub"] = policy.Target{Static: []string{"hub.example.net"}}
+			c.Targets["hub"] = tree.Target{Static: []string{"hub.example.net"}}
 		},
-		"targets.hub.service":            func(c *policy.Config) { c.Targets["hub"] = policy.Target{Service: edge, Gateway: edge} },
-		"targets.hub.gateway.namespace":  func(c *policy.Config) { c.Targets["hub"] = policy.Target{Gateway: &policy.Object{Name: "a"}} },
+		"targets.hub.gateway":            func(c *policy.Config) { c.Targets["hub"] = tree.Target{Service: edge, Gateway: edge} },
+		"targets.hub.gateway.namespace":  func(c *policy.Config) { c.Targets["hub"] = tree.Target{Gateway: &tree.Object{Name: "a"}} },
 		"externalDNSFilters.labelFilter": func(c *policy.Config) { c.Filters.LabelFilter = "a in b" },
 		"externalDNSFilters.sources[1]":  func(c *policy.Config) { c.Filters.Sources = []string{"node", "ingres"} },
 	} {
 		c := oneView(including())
-		c.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+		c.Targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 		change(&c)
 		if e, ok := errors.AsType[*setting.Error](c.Validate()); !ok || e.Field != field {
 			t.Errorf("got %v, want an error about %s", c.Validate(), field)

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 	"github.com/spokedns/spokedns/webhook/policy/ruleedit"
 )
 
@@ -44,7 +45,7 @@ func (c Config) listedHosts() map[string][]string {
 func listedHost(text string) (host string, ok bool) {
 	ascii, _ := idn.ASCII(text) // backend.Name rejects a name that cannot be converted
 	host, err := backend.Name(ascii)
-	return host, err == nil && canHaveAddress(host) && !strings.Contains(strings.TrimPrefix(host, "*."), "*")
+	return host, err == nil && recordvalue.CanHaveAddress(host) && !strings.Contains(strings.TrimPrefix(host, "*."), "*")
 }
 
 // ListedEndpoints returns the endpoints that the configuration requests. The caller adds them to those of external-dns. covers is

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // The Lease stores a fingerprint of the configuration's JSON, which an upgrade must not change.
@@ -33,7 +34,7 @@ func TestRulesWithoutObjectAreValidated(t *testing.T) {
 		rule := policy.Rule{Match: c.match, Action: policy.Rewrite, Target: "hub", EvenWithoutObject: true}
 		err := policy.Config{
 			Views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{rule}}},
-			Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+			Targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 		}.Validate()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)

@@ -31,7 +31,7 @@ func (s *Server) followConfirmations(ctx context.Context) {
 		if p == nil || !s.leadership.mayWrite() {
 			continue
 		}
-		if inUse || p.MayNeedConfirmation() {
+		if inUse || p.MayNeedConfirmation() || len(s.targets.Delayed()) > 0 {
 			neededAt = time.Now()
 		}
 		// A confirmation that nothing needs must be read and removed before it can confirm a later mistake. Such a confirmation is most likely
@@ -73,6 +73,10 @@ func (s *Server) applyConfirmations(ctx context.Context, p *view.Provider) (foun
 	for _, c := range all {
 		if !c.Taken && len(c.Names()) > 0 {
 			s.reportConfirmation(ctx, c)
+		}
+		if c.Target != "" { // Settle has removed it
+			s.targets.Release(map[string]time.Time{c.Target: time.Now()})
+			s.log.InfoContext(ctx, "a user has ended the return delay of a target", "user", c.By, "target", c.Target)
 		}
 	}
 	return true, nil

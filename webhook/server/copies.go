@@ -56,11 +56,10 @@ func NewOnCopies(
 	s.background = ctx
 	s.opener.AssumeEmpty = zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
-	s.combined.Checks, s.combined.Hosts.IsDirect = nil, true
+	s.targets.Checks, s.targets.Hosts.IsDirect = nil, true
 	if zones.Lookup != nil {
-		s.combined.Hosts.Lookup = zones.Lookup
+		s.targets.Hosts.Lookup = zones.Lookup
 	}
-	go s.followObjectTargets(ctx)
 	return s, nil
 }
 

@@ -3,13 +3,12 @@ package server
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"net/http"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
 )
 
@@ -75,26 +74,15 @@ func (s *Server) clusterState(ctx context.Context) *diagnosis.Cluster {
 
 // targetAddresses returns the addresses or ranges of a target. If they are not current, the webhook has a problem, or has just started.
 func (s *Server) targetAddresses(name string) (addresses []string, areCurrent bool) {
-	if f := s.Configuration(); s.objectTargets.Has(name) || f.Targets[name].IsCombined() {
-		current := s.addressesOf(f, name)
-		return current.Values, current.Problem == "" && len(current.Values) > 0
+	n := s.targets.Tree().Node(name)
+	switch {
+	case n == nil:
+		return nil, false
+	case n.Mapping != nil:
+		return n.Mapping.Destinations(), true
 	}
-	t, _, site, isSite := s.sites.lookUp(name)
-	if !isSite {
-		target := s.Configuration().Targets[name]
-		translated := slices.DeleteFunc(slices.Sorted(maps.Values(target.NAT)), func(to string) bool { return to == "" })
-		return slices.Concat(target.Static, slices.Compact(translated)), true
-	}
-	for _, family := range wanip.Families() {
-		switch r := site.Of(family); {
-		case !t.uses(family) || r.Kind == wanip.Absent:
-		case r.Kind != wanip.Known:
-			return nil, false
-		default:
-			addresses = append(addresses, r.Addr.String())
-		}
-	}
-	return addresses, true
+	v := n.For(tree.Question{})
+	return n.Current(), v.Why == tree.WhyNoAddress || v.Why == "" && len(n.Current()) > 0
 }
 
 // logCommand returns the command that prints the log of the external-dns in this pod, or "".

@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
-	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"golang.org/x/time/rate"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
@@ -19,7 +19,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const (
@@ -45,33 +48,34 @@ func (b *failingBackend) Apply(ctx context.Context, zone string, changes []backe
 // siteServer is a Server with one published name, www.example.org, that has the address of a site.
 type siteServer struct {
 	*Server
-	address string // can be changed; at first oldAddress
+	address atomic.Value // at first oldAddress
 	backend *failingBackend
 	logged  bytes.Buffer
 }
 
 func newSiteServer(t *testing.T) *siteServer {
 	t.Helper()
-	s := &siteServer{address: oldAddress, backend: &failingBackend{Backend: memoryZone(t)}}
-	s.Server = &Server{log: slog.New(slog.NewTextHandler(&s.logged, nil)), sites: newSites(nil, slog.New(slog.DiscardHandler))}
+	s := &siteServer{backend: &failingBackend{Backend: memoryZone(t)}}
+	s.address.Store(oldAddress)
+	s.Server = &Server{log: slog.New(slog.NewTextHandler(&s.logged, nil)), targetChanged: make(chan struct{}, 1)}
+	s.targets = targetwatch.New(s.log, func() { notify(s.targetChanged) })
+	s.targets.Sources = []targetwatch.Source{siteSource{address: &s.address}}
+	targets := tree.Targets{"site": {WANIP: &tree.WANIP{Name: "wan"}}}
+	if err := s.targets.Use(t.Context(), targets); err != nil {
+		t.Fatal(err)
+	}
 	rules, err := policy.New(policy.Config{
 		Views: []policy.View{{
 			Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{{Action: policy.Rewrite, Target: "site"}},
 		}},
-		Targets: map[string]policy.Target{"site": {WANIP: &policy.WANIP{Name: "wan"}}},
+		Targets: targets,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	p, err := providerFor(s.backend, func(c *view.Config) {
-		c.Policy, c.Log = rules, s.log
-		c.Site = func(string) policy.Site {
-			return policy.Site{V4: policy.Reading{Addr: netip.MustParseAddr(s.address)}, V6: policy.Reading{Absent: true}}
-		}
-		c.Moves = func(string) view.Moves {
-			return view.Moves{V4: view.Move{To: netip.MustParseAddr(s.address), From: []netip.Addr{netip.MustParseAddr(oldAddress)}}}
-		}
+		c.Policy, c.Log, c.Targets, c.Failover = rules, s.log, s.targets.Tree, true
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +92,27 @@ func newSiteServer(t *testing.T) *siteServer {
 		t.Fatal(err)
 	}
 	s.backend.attempts = 0
+	go s.failOver(t.Context())
+	synctest.Wait()
 	return s
+}
+
+// siteSource is a source whose targets have one address.
+type siteSource struct{ address *atomic.Value }
+
+func (siteSource) Use(context.Context, tree.Targets) error { return nil }
+
+func (siteSource) Problems() []problem.Problem { return nil }
+
+func (s siteSource) Read(string) (tree.Reading, bool) {
+	return tree.Reading{Value: tree.ValueOf([]string{s.address.Load().(string)})}, true
+}
+
+// moveTo gives the site another address, and waits for the first attempt to publish it.
+func (s *siteServer) moveTo(address string) {
+	s.address.Store(address)
+	s.targets.Changed()
+	synctest.Wait()
 }
 
 // expectRecord requires that the published name has an address.
@@ -108,14 +132,16 @@ func TestFailoverIsRepeatedAfterErrors(t *testing.T) {
 	}{
 		{name: "no error", failures: 0, attempts: 1, address: newAddress},
 		{name: "two errors", failures: 2, attempts: 3, address: newAddress},
-		{name: "only errors", failures: 100, attempts: failoverAttempts, address: oldAddress},
+		{name: "a long outage without external-dns", failures: 12, attempts: 13, address: newAddress},
+		{name: "only errors", failures: 100, attempts: 15, address: oldAddress}, // after the first minute, one each minute
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSiteServer(t)
 				s.backend.failures = c.failures
-				s.address = newAddress
-				s.moveRecords(t.Context(), rate.NewLimiter(rate.Every(failoverInterval), failoverBurst))
+				s.moveTo(newAddress)
+				time.Sleep(10 * time.Minute)
+				synctest.Wait()
 				if s.backend.attempts != c.attempts {
 					t.Errorf("%d attempts, want %d", s.backend.attempts, c.attempts)
 				}
@@ -135,34 +161,18 @@ func TestFailoverUsesLatestAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSiteServer(t)
 		s.backend.failures = 1
-		s.address = newAddress
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		done := make(chan struct{})
-		go func() {
-			s.failOver(ctx)
-			close(done)
-		}()
-
-		s.sites.signal()
-		synctest.Wait()
-		s.address = latestAddress
-		s.sites.signal()
-		synctest.Wait()
+		s.moveTo(newAddress)
+		s.moveTo(latestAddress)
 		s.expectRecord(t, latestAddress)
 		if s.backend.attempts != 2 {
 			t.Errorf("%d attempts, want 2", s.backend.attempts)
 		}
-
-		cancel()
-		<-done
 	})
 }
 
 func TestFailoverFollowsAWriteThatWasPlannedWithTheFormerAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSiteServer(t)
-		go s.failOver(t.Context())
 		externalDNS := leaderOnly{s.Server}
 		adjusted, err := view.Whole{InParts: externalDNS}.Adjust(t.Context(), []*endpoint.Endpoint{
 			endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"), endpoint.NewEndpoint("zoo.example.org", "A", "10.0.0.1"),
@@ -171,9 +181,7 @@ func TestFailoverFollowsAWriteThatWasPlannedWithTheFormerAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		s.address = newAddress
-		s.sites.signal()
-		synctest.Wait()
+		s.moveTo(newAddress)
 		if err := externalDNS.ApplyParts(t.Context(), extdns.OnePart(&plan.Changes{Create: adjusted[1:]})); err != nil {
 			t.Fatal(err)
 		}
@@ -189,38 +197,24 @@ func TestFailoverFollowsAWriteThatWasPlannedWithTheFormerAddress(t *testing.T) {
 func TestFailoverIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSiteServer(t)
-		limit := rate.NewLimiter(rate.Every(failoverInterval), failoverBurst)
-		changeAddress := func(times int) {
-			for range times {
-				// As after a synchronization of external-dns with the old address.
-				restore := backend.Change{Old: wwwWith(newAddress), New: wwwWith(oldAddress)}
-				_ = s.backend.Backend.Apply(t.Context(), "example.org", []backend.Change{restore}) // the address may already be the old one
-				s.address = newAddress
-				if _, err := s.Current().Labelled(t.Context()); err != nil {
-					t.Fatal(err)
-				}
-				s.moveRecords(t.Context(), limit)
-			}
+		const burst = 3
+		for i := range burst + 5 {
+			s.moveTo(fmt.Sprint("9.9.9.", i))
 		}
-
-		changeAddress(failoverBurst + 5)
-		if s.backend.attempts != failoverBurst {
-			t.Errorf("the record was changed %d times in a row, want %d", s.backend.attempts, failoverBurst)
+		if s.backend.attempts != burst {
+			t.Errorf("the record was changed %d times in a row, want %d", s.backend.attempts, burst)
 		}
 		if !strings.Contains(s.logged.String(), "changes too often") {
 			t.Error("the limit is not logged")
 		}
 
-		time.Sleep(failoverInterval)
-		changeAddress(2)
-		if s.backend.attempts != failoverBurst+1 {
-			t.Errorf("the record was changed %d times a minute later, want once", s.backend.attempts-failoverBurst)
+		time.Sleep(time.Minute + updateInterval)
+		synctest.Wait()
+		s.expectRecord(t, "9.9.9.7")
+		if s.moveTo(newAddress); s.backend.attempts != burst+1 {
+			t.Errorf("the record was changed %d times a minute later, want once", s.backend.attempts-burst)
 		}
 	})
-}
-
-func wwwWith(address string) *backend.RRset {
-	return &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 5 * time.Minute, Values: []string{address}}
 }
 
 // A panic in background work does not end the program.

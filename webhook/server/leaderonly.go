@@ -55,11 +55,8 @@ func (l leaderOnly) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Change
 		return err
 	}
 	defer done()
-	err = l.Current().ApplyParts(inTerm, parts)
-	if l.sites.isPlanOutdated.Load() { // the failover has missed the records that these changes have created with the former address
-		l.sites.signal()
-	}
-	return err
+	defer notify(l.targetChanged) // a failover has missed the records that these changes create with a former address
+	return l.Current().ApplyParts(inTerm, parts)
 }
 
 // begin starts a call that does not write, or returns why this replica has no use for it. The caller calls done at the end of the call.
@@ -84,7 +81,6 @@ func (l leaderOnly) beginAdjust(ctx context.Context) (_ context.Context, done fu
 		const limit = 2 * time.Second // short, because the request of external-dns waits meanwhile
 		l.watcher.AwaitLists(ctx, limit)
 	}
-	l.sites.isPlanOutdated.Store(false)
 	return l.begin(ctx)
 }
 

@@ -32,7 +32,7 @@ func TestStandbyWritesOnlyItsLocalViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{sites: newSites(nil, nil)}
+	s := &Server{sites: newSites(nil, nil, nil)}
 	s.views.Store(new(view.Switch))
 	s.Current().Replace(provider)
 	s.leadership.useElection(election.Config{Leases: &leaseClient{leaseServer: &leaseServer{}}, Name: "a", Identity: "a", Log: log}, nil, nil)

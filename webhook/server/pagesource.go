@@ -44,6 +44,7 @@ type pageSource struct {
 // Health implements page.Source.
 func (s pageSource) Health() view.Health {
 	h := s.HealthWith(s.server.Problems())
+	h.Delayed = s.server.targets.Delayed()
 	if id := s.file.ExternalDNS.TXTOwnerID; id != "default" {
 		h.Cluster = id
 	}

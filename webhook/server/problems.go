@@ -26,9 +26,8 @@ func (s *Server) allProblems() []problem.Problem {
 		}
 	}
 
-	outdatedTargets, _ := s.objectTargets.Status() // an object that is still being read is no problem
-	all = slices.Concat(all, s.sites.problems(), s.certificates.problems(time.Now()), outdatedTargets, s.combined.Hosts.Problems(),
-		problemsOf(problem.HealthCheckFails, s.targets.Notes()...), problemsOf(problem.EndpointsUnknown, s.endpointsUnknown()))
+	all = slices.Concat(all, s.targets.Problems(), s.certificates.problems(time.Now()),
+		problemsOf(problem.EndpointsUnknown, s.endpointsUnknown()))
 	if reloader := s.reloader.Load(); reloader != nil {
 		if err := reloader.Err(); err != nil {
 			all = append(all, problemsOf(problem.ConfigurationRefused, "the webhook still uses its previous configuration: "+err.Error())...)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"reflect"
 	"syscall"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -65,11 +64,6 @@ func (s *Server) Use(ctx context.Context, f *config.File, reopen bool) error {
 
 // useLocked is Use for callers that hold mu.
 func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) error {
-	targets, err := s.sites.targetsOf(f)
-	if err != nil {
-		return err
-	}
-
 	reusable := s.backends
 	if last := s.Configuration(); reopen || last != nil && last.ExternalDNS != f.ExternalDNS {
 		reusable = nil
@@ -99,7 +93,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if previous == nil && s.restored != nil {
 		s.restored(p, backends)
 	}
-	if err := s.useTargets(f, targets); err != nil {
+	if err := s.useTargets(f, previous); err != nil {
 		closeNewBackends()
 		return err
 	}
@@ -119,41 +113,12 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 }
 
 // useTargets switches to the targets of a configuration. After an error, it returns to those of the previous one.
-func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
-	previous := s.targetsFile.Swap(f)
-	err := s.followTargets(f, sites)
+func (s *Server) useTargets(f, previous *config.File) error {
+	err := errors.Join(s.targets.Use(s.background, f.Targets), s.updateReadinessWatch(f))
 	if err == nil || previous == nil {
 		return err
 	}
-	previousSites, _ := s.sites.targetsOf(previous) // this configuration was valid when it was applied
-	s.targetsFile.Store(previous)
-	return errors.Join(err, s.followTargets(previous, previousSites))
-}
-
-// followTargets starts to read and check the addresses of a configuration's targets, and stops that for all other targets.
-func (s *Server) followTargets(f *config.File, sites map[string]siteTarget) error {
-	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets))
-	s.combined.Use(s.background, f.Targets)
-	return errors.Join(err, s.updateHealthChecks(f))
-}
-
-// ifTargetsOf wraps a function with which the rules of f read a target by its name. Calls with these rules can still run after a reload,
-// when the name may mean another target. The wrapper then returns the zero value, so that the target's addresses are unknown.
-func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) func(string) T {
-	return func(target string) T {
-		var unknown T
-		inUse := s.targetsFile.Load()
-		value := read(target)
-		wasReplacedMeanwhile := inUse != s.targetsFile.Load()
-		if inUse == nil || wasReplacedMeanwhile {
-			return unknown
-		}
-		isSameTarget := inUse == f || reflect.DeepEqual(inUse.Targets[target], f.Targets[target])
-		if !isSameTarget {
-			return unknown
-		}
-		return value
-	}
+	return errors.Join(err, s.targets.Use(s.background, previous.Targets), s.updateReadinessWatch(previous))
 }
 
 // assemble returns the rules and the provider for a configuration and its open backends, and the configuration with all its zones.

@@ -120,7 +120,7 @@ func (z *sharedZone) startPod(leases *leaseServer, name string, external *extern
 	life, endLife := context.WithCancel(z.t.Context())
 	synchronizing, stopSynchronizing := context.WithCancel(life)
 	p := &pod{
-		Server: &Server{metrics: view.NewMetrics(prometheus.NewRegistry()), sites: newSites(nil, nil)},
+		Server: &Server{metrics: view.NewMetrics(prometheus.NewRegistry())},
 		api:    &leaseClient{leaseServer: leases},
 	}
 	prepareTerm := func(context.Context) error {

@@ -26,13 +26,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/clusterid"
-	"github.com/spokedns/spokedns/webhook/server/combined"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/events"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/objecttarget"
 	"github.com/spokedns/spokedns/webhook/server/ready"
+	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
@@ -40,42 +40,41 @@ import (
 
 // Server is the running webhook. It keeps everything that survives a change of the configuration.
 type Server struct {
-	invocation          *commandline.Invocation
-	log                 *slog.Logger
-	logLevel            *slog.LevelVar
-	registry            *prometheus.Registry
-	metrics             *view.Metrics
-	cluster             *rest.Config   // nil: objects are not watched
-	watcher             *watch.Watcher // nil without a cluster
-	readResources       sync.Map       // has the resources as keys that the watcher has been allowed to read
-	activity            activity
-	openEvents          atomic.Pointer[events.Open] // nil while they are unknown
-	podEvents           events.Pod
-	podOutbox           events.Outbox
-	certificates        *certificates
-	clusterID           *clusterid.Reader
-	sites               *sites
-	targets             *healthcheck.Targets
-	objectTargets       *objecttarget.Targets
-	combined            *combined.Targets
-	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
-	servingChanged      chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
-	objectTargetChanged chan struct{}                  // has an element after the object or the members of a target have changed
-	background          context.Context                // for work that continues after a call; it ends with the program
-	opener              backendkind.Opener
-	ownersInMemory      sync.Map    // has the ownerstore.Store of each service that needs one, if there is no ConfigMap
-	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
-	views               atomic.Pointer[view.Switch]
-	judge               atomic.Pointer[status.Judge] // of the current Provider; nil before the first configuration
-	file                atomic.Pointer[config.File]  // the configuration in use; nil before the first
-	targetsFile         atomic.Pointer[config.File]  // the configuration whose targets are followed and checked
-	leadership          leadership
-	state               stateStore
-	isCommand           bool                            // it began on copies of the zones; see WriteZones
-	confirmations       *confirmation.Store             // nil without a Lease for the state
-	reloader            atomic.Pointer[config.Reloader] // nil until the background work begins
-	readyz              readyzHandler
-	idleWaitPerRecord   time.Duration // see longPoll.perRecord
+	invocation        *commandline.Invocation
+	log               *slog.Logger
+	logLevel          *slog.LevelVar
+	registry          *prometheus.Registry
+	metrics           *view.Metrics
+	cluster           *rest.Config   // nil: objects are not watched
+	watcher           *watch.Watcher // nil without a cluster
+	readResources     sync.Map       // has the resources as keys that the watcher has been allowed to read
+	activity          activity
+	openEvents        atomic.Pointer[events.Open] // nil while they are unknown
+	podEvents         events.Pod
+	podOutbox         events.Outbox
+	certificates      *certificates
+	clusterID         *clusterid.Reader
+	sites             *sites
+	targets           *targetwatch.Watcher
+	checks            *healthcheck.Targets // those of targets, also if that runs none
+	objectTargets     *objecttarget.Targets
+	readyServices     atomic.Pointer[ready.Services] // nil: no rule has ready: true
+	servingChanged    chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
+	targetChanged     chan struct{}                  // has an element after a target has changed
+	background        context.Context                // for work that continues after a call; it ends with the program
+	opener            backendkind.Opener
+	ownersInMemory    sync.Map    // has the ownerstore.Store of each service that needs one, if there is no ConfigMap
+	copies            *zoneCopies // the copies of the zones; only set by NewOnCopies
+	views             atomic.Pointer[view.Switch]
+	judge             atomic.Pointer[status.Judge] // of the current Provider; nil before the first configuration
+	file              atomic.Pointer[config.File]  // the configuration in use; nil before the first
+	leadership        leadership
+	state             stateStore
+	isCommand         bool                            // it began on copies of the zones; see WriteZones
+	confirmations     *confirmation.Store             // nil without a Lease for the state
+	reloader          atomic.Pointer[config.Reloader] // nil until the background work begins
+	readyz            readyzHandler
+	idleWaitPerRecord time.Duration // see longPoll.perRecord
 
 	mu                sync.Mutex                                 // held while a configuration is applied
 	stopReadyServices context.CancelFunc                         // nil without readyServices
@@ -113,24 +112,21 @@ const defaultMemoryLimit = 256 << 20
 func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog.Logger, level *slog.LevelVar) (*Server, error) {
 	registry := prometheus.NewRegistry()
 	s := &Server{
-		invocation:          in,
-		log:                 log,
-		logLevel:            level,
-		registry:            registry,
-		metrics:             view.NewMetrics(registry),
-		cluster:             api,
-		clusterID:           clusterid.New(api),
-		sites:               newSites(api, log),
-		servingChanged:      make(chan struct{}, 1),
-		objectTargetChanged: make(chan struct{}, 1),
+		invocation:     in,
+		log:            log,
+		logLevel:       level,
+		registry:       registry,
+		metrics:        view.NewMetrics(registry),
+		cluster:        api,
+		clusterID:      clusterid.New(api),
+		servingChanged: make(chan struct{}, 1),
+		targetChanged:  make(chan struct{}, 1),
 	}
-	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
 	s.views.Store(new(view.Switch))
 	s.certificates = newCertificates(s.Configuration)
-	s.targets = healthcheck.New(log, s.sites.signal)
-	s.combined = combined.New(combined.Sources{
-		Read: s.readMember, Checks: s.targets, Changes: s.sites.changes.Load, OnChange: func() { notify(s.objectTargetChanged) },
-	})
+	s.targets = targetwatch.New(log, func() { notify(s.targetChanged) })
+	s.sites, s.objectTargets = newSites(api, log, s.targets.Changed), objecttarget.New(api, log, s.targets.Changed)
+	s.targets.Sources, s.checks = []targetwatch.Source{s.sites, s.objectTargets}, s.targets.Checks
 
 	registry.MustRegister(
 		collectors.NewGoCollector(),
@@ -139,7 +135,8 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 			Name: "spokedns_build_info", Help: "Always 1; the version is the label.",
 			ConstLabels: prometheus.Labels{"version": in.ProgramVersion},
 		}, func() float64 { return 1 }),
-		s.sites, s.targets, s.objectTargets, s.certificates, s.leadership.leaderMetric(), newProblemMetric(s.Problems, s.Configuration),
+		s.sites, s.checks, newKnownMetric(s.objectTargets.Known, s.targets.Hosts.Known), s.certificates, s.leadership.leaderMetric(),
+		newProblemMetric(s.Problems, s.Configuration),
 	)
 	if api == nil {
 		return s, nil
@@ -235,7 +232,6 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 		go s.keepObjectEvents(ctx)
 		go s.keepDNSNames(ctx)
 	}
-	go s.followObjectTargets(ctx)
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
 	go s.maintainSharedNames(ctx)
@@ -292,14 +288,12 @@ func (s *Server) newProvider(
 		return nil, err
 	}
 
-	// ifTargetsOf makes the addresses of a target unknown to this provider once a reload has changed that target.
 	c := view.Config{
 		Policy:         rules,
 		Found:          found,
 		RenewZones:     renewZones,
-		Site:           ifTargetsOf(s, f, s.sites.site),
-		Addresses:      ifTargetsOf(s, f, func(target string) policy.ObjectAddresses { return s.addressesOf(f, target) }),
-		Check:          s.targets.Health,
+		Targets:        s.targets.Tree,
+		Failover:       f.Failover,
 		Registry:       ownership.New(f.ExternalDNS),
 		MaxDeleteShare: f.Rails.MaxDeleteShare,
 		MinDeletes:     f.Rails.MaxDeleteMin,
@@ -348,9 +342,6 @@ func (s *Server) newProvider(
 		}
 	}
 
-	if f.Failover {
-		c.Moves = ifTargetsOf(s, f, s.addressMoves)
-	}
 	if f.Policy().NeedsReadyEndpoints() {
 		c.Ready = s.endpointHealth
 		c.ReadyUnknown = s.endpointsUnknown
@@ -408,8 +399,7 @@ func (s *Server) Ready(ctx context.Context) (notes []string, err error) {
 	if s.watcher != nil {
 		errs = append(errs, s.watcher.Synced())
 	}
-	_, unread := s.objectTargets.Status()
-	errs = append(errs, unread)
+	errs = append(errs, s.objectTargets.Ready())
 	notes = problem.Notes(s.Problems())
 	if standby := s.leadership.standby(); standby != nil {
 		notes = append(notes, standby.Error())

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,9 +19,7 @@ import (
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -51,11 +47,9 @@ func (t siteTarget) uses(f wanip.Family) bool {
 
 // sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
 type sites struct {
-	cluster        *rest.Config
-	log            *slog.Logger
-	addressChanged chan struct{} // has an element after an address has changed
-	isPlanOutdated atomic.Bool   // an address has changed since external-dns's names were last decided
-	changes        atomic.Uint64 // counts the calls of signal
+	cluster  *rest.Config
+	log      *slog.Logger
+	onChange func()
 
 	mu      sync.Mutex
 	readers map[source]*siteReader
@@ -69,54 +63,15 @@ type siteReader struct {
 	*wanip.Reader
 	stop      context.CancelFunc
 	startedAt time.Time
-
-	mu   sync.Mutex
-	seen []netip.Addr // the addresses that were valid since the webhook started, latest last
 }
 
-// maxSeenAddresses limits siteReader.seen. The ConfigMap also has a history.
-const maxSeenAddresses = 32
-
-func (r *siteReader) rememberCurrent() {
-	s := r.Snapshot(time.Now())
-	r.remember(s.IPv4.Addr, s.IPv6.Addr)
-}
-
-// remember adds the valid addresses to seen.
-func (r *siteReader) remember(addrs ...netip.Addr) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, addr := range addrs {
-		if addr.IsValid() {
-			r.seen = slices.DeleteFunc(r.seen, func(a netip.Addr) bool { return a == addr })
-			r.seen = append(r.seen, addr)
-		}
-	}
-	if excess := len(r.seen) - maxSeenAddresses; excess > 0 {
-		r.seen = r.seen[excess:]
-	}
-}
-
-// former returns the addresses of a family that records of the site can still have.
-func (r *siteReader) former(s wanip.Snapshot, f wanip.Family) []netip.Addr {
-	out := append(s.State.Former(f), s.State.Of(f).Addr)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, addr := range r.seen {
-		if wanip.FamilyOf(addr) == f {
-			out = append(out, addr)
-		}
-	}
-	return out
-}
-
-func newSites(cluster *rest.Config, log *slog.Logger) *sites {
+func newSites(cluster *rest.Config, log *slog.Logger, onChange func()) *sites {
 	byFamily := []string{"target", "family"}
 	return &sites{
-		cluster:        cluster,
-		log:            log,
-		addressChanged: make(chan struct{}, 1),
-		readers:        map[source]*siteReader{},
+		cluster:  cluster,
+		log:      log,
+		onChange: onChange,
+		readers:  map[source]*siteReader{},
 		known: prometheus.NewDesc("spokedns_wan_ip_known",
 			"1 while a site's address may be published, 0 while its names keep their records; a family with mode off is not included.",
 			byFamily, nil),
@@ -132,10 +87,10 @@ func newSites(cluster *rest.Config, log *slog.Logger) *sites {
 }
 
 // targetsOf returns the targets of a configuration that have the addresses of a site. Errors are of type *setting.Error.
-func (s *sites) targetsOf(f *config.File) (map[string]siteTarget, error) {
+func (s *sites) targetsOf(all tree.Targets) (map[string]siteTarget, error) {
 	out := map[string]siteTarget{}
-	for _, name := range slices.Sorted(maps.Keys(f.Targets)) {
-		settings := f.Targets[name].WANIP
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		settings := all[name].WANIP
 		if settings == nil {
 			continue
 		}
@@ -173,7 +128,7 @@ func (s *sites) targetsOf(f *config.File) (map[string]siteTarget, error) {
 }
 
 // fallbackPlan returns how the webhook itself detects a site's IPv4 address. The plan has no sources if d is nil.
-func fallbackPlan(d *policy.Detect) (detect.Plan, error) {
+func fallbackPlan(d *tree.Detect) (detect.Plan, error) {
 	if d == nil {
 		return detect.Plan{}, nil
 	}
@@ -185,15 +140,19 @@ func fallbackPlan(d *policy.Detect) (detect.Plan, error) {
 }
 
 // fallbackID returns a text that is equal for equal settings, and "" if there are none.
-func fallbackID(d *policy.Detect) string {
+func fallbackID(d *tree.Detect) string {
 	if d == nil {
 		return ""
 	}
 	return fmt.Sprintf("%d of %q", d.Need, d.Sources)
 }
 
-// update starts the readers that the targets need, which run until ctx ends, and stops all others.
-func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error {
+// Use implements targetwatch.Source. It starts the readers that the targets need, and stops all others.
+func (s *sites) Use(ctx context.Context, all tree.Targets) error {
+	targets, err := s.targetsOf(all)
+	if err != nil {
+		return err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	needed := map[source]bool{}
@@ -227,27 +186,15 @@ func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error
 	return nil
 }
 
-// newReader returns a reader for a target. It knows the addresses that other readers of the same ConfigMap have seen.
 func (s *sites) newReader(t siteTarget) (*siteReader, error) {
 	r := &siteReader{startedAt: time.Now()}
-	for from, other := range s.readers {
-		if from.configMap == t.configMap {
-			other.mu.Lock()
-			r.seen = append(r.seen, other.seen...)
-			other.mu.Unlock()
-		}
-	}
-
 	c := wanip.ReaderConfig{
 		Client:    s.cluster,
 		Namespace: t.namespace,
 		Name:      t.name,
 		Plain:     t.plain,
 		Logger:    s.log,
-		Changed: func() {
-			r.rememberCurrent()
-			s.signal()
-		},
+		Changed:   s.onChange,
 	}
 	if t.fallback != "" {
 		c.Fallback = detect.Fallback(detect.New(t.detect, func(detect.Family, detect.Answer) {}))
@@ -255,13 +202,6 @@ func (s *sites) newReader(t siteTarget) (*siteReader, error) {
 	var err error
 	r.Reader, err = wanip.NewReader(c)
 	return r, err
-}
-
-// signal reports that an address has changed.
-func (s *sites) signal() {
-	s.changes.Add(1)
-	s.isPlanOutdated.Store(true)
-	notify(s.addressChanged)
 }
 
 // notify sends a signal without blocking.
@@ -284,18 +224,43 @@ func (s *sites) lookUp(target string) (t siteTarget, r *siteReader, snapshot wan
 	return t, r, r.Snapshot(time.Now()), true
 }
 
-// site implements Site of view.Config.
-func (s *sites) site(target string) policy.Site {
-	t, r, snapshot, ok := s.lookUp(target)
+// Read implements targetwatch.Source. A line behind carrier-grade NAT counts as down.
+func (s *sites) Read(target string) (r tree.Reading, ok bool) {
+	t, reader, snapshot, ok := s.lookUp(target)
 	if !ok {
-		return policy.Site{}
+		return r, false
 	}
-	site := policy.Site{V4: policyReading(snapshot.IPv4), V6: policyReading(snapshot.IPv6)}
-	site.V4.IsPending = t.fallback != "" && snapshot.IPv4.Kind == wanip.Unknown && time.Since(r.startedAt) < firstDetection
-	if site.V4.IsPending && snapshot.IsStarting {
-		site.V4.Why = "the webhook is still detecting it"
+	r = readingOf(snapshot, t.uses)
+	if t.fallback != "" && snapshot.IPv4.Kind == wanip.Unknown && time.Since(reader.startedAt) < firstDetection {
+		if r.IsPending = true; snapshot.IsStarting {
+			r.Why = "the webhook is still detecting it"
+		}
 	}
-	return site
+	return r, true
+}
+
+func readingOf(snapshot wanip.Snapshot, uses func(wanip.Family) bool) (r tree.Reading) {
+	var reasons []string
+	for i, family := range wanip.Families() {
+		current, state := snapshot.Of(family), snapshot.State.Of(family)
+		if !uses(family) || current.Kind == wanip.Absent {
+			continue
+		}
+		for _, addr := range append(snapshot.State.Former(family), state.Addr) {
+			r.Former = append(r.Former, addr.String())
+		}
+		if r.Down[i] = state.Down; family == wanip.IPv4 && snapshot.State.BehindCGNAT {
+			r.Down[i] = "it is behind carrier-grade NAT, where no client can reach it"
+		}
+		if r.Families[i].IsUnknown = current.Kind != wanip.Known; r.Families[i].IsUnknown {
+			reasons = append(reasons, current.Why)
+		} else {
+			r.Families[i].Addresses = []string{current.Addr.String()}
+		}
+	}
+	r.Why, r.IsPending = strings.Join(slices.Compact(reasons), "; "), snapshot.IsStarting
+	r.PrefixLength = max(0, snapshot.State.IPv6.Prefix.Bits())
+	return r
 }
 
 // firstDetection is how long the webhook's own detection of an address can usually take.
@@ -313,34 +278,8 @@ func (s *sites) anyNew(matches func(wanip.Snapshot) bool) bool {
 	return false
 }
 
-// moves implements Moves of view.Config for the targets with addresses of a site.
-func (s *sites) moves(target string) view.Moves {
-	t, r, snapshot, ok := s.lookUp(target)
-	if !ok {
-		return view.Moves{}
-	}
-	move := func(f wanip.Family) view.Move {
-		current := snapshot.Of(f)
-		if !t.uses(f) || current.Kind != wanip.Known {
-			return view.Move{}
-		}
-		return view.Move{To: current.Addr, From: r.former(snapshot, f)}
-	}
-	return view.Moves{V4: move(wanip.IPv4), V6: move(wanip.IPv6)}
-}
-
-func policyReading(r wanip.Reading) policy.Reading {
-	switch r.Kind {
-	case wanip.Known:
-		return policy.Reading{Addr: r.Addr}
-	case wanip.Absent:
-		return policy.Reading{Absent: true}
-	}
-	return policy.Reading{Why: r.Why}
-}
-
-// problems returns the sites whose addresses are unknown, or no longer come from their ipcontroller.
-func (s *sites) problems() (all []problem.Problem) {
+// Problems returns the sites whose addresses are unknown, or no longer come from their ipcontroller.
+func (s *sites) Problems() (all []problem.Problem) {
 	for _, target := range s.targetNames() {
 		t, _, snapshot, ok := s.lookUp(target)
 		for _, family := range wanip.Families() {

@@ -13,23 +13,22 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/apiservertest"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
-// configurationWith returns a configuration with the targets site and hub.
-func configurationWith(site policy.WANIP) *config.File {
-	return &config.File{Targets: map[string]policy.Target{"site": {WANIP: &site}, "hub": {Static: []string{"203.0.113.10"}}}}
+// targetsWith returns the targets site and hub.
+func targetsWith(site tree.WANIP) tree.Targets {
+	return tree.Targets{"site": {WANIP: &site}, "hub": {Static: []string{"203.0.113.10"}}}
 }
 
 func TestConfigMapOfSite(t *testing.T) {
-	tooFewSources := policy.WANIP{Detect: &policy.Detect{Sources: []string{"one=https://a.example/"}}}
+	tooFewSources := tree.WANIP{Detect: &tree.Detect{Sources: []string{"one=https://a.example/"}}}
 	for _, c := range []struct {
 		name         string
 		cluster      *rest.Config
 		podNamespace string
-		site         policy.WANIP
+		site         tree.WANIP
 		want         configMap
 		wantErr      string
 	}{
@@ -37,15 +36,15 @@ func TestConfigMapOfSite(t *testing.T) {
 			name:         "namespace and name",
 			cluster:      &rest.Config{},
 			podNamespace: "own",
-			site:         policy.WANIP{Namespace: "dns", Name: "wan"},
+			site:         tree.WANIP{Namespace: "dns", Name: "wan"},
 			want:         configMap{"dns", "wan"},
 		},
-		{name: "defaults", cluster: &rest.Config{}, podNamespace: "own", site: policy.WANIP{}, want: configMap{"own", "spokedns-wan-ip"}},
+		{name: "defaults", cluster: &rest.Config{}, podNamespace: "own", site: tree.WANIP{}, want: configMap{"own", "spokedns-wan-ip"}},
 		{
 			name:         "no namespace",
 			cluster:      &rest.Config{},
 			podNamespace: "",
-			site:         policy.WANIP{},
+			site:         tree.WANIP{},
 			want:         configMap{},
 			wantErr:      "targets.site.wanIP.namespace: must be the namespace",
 		},
@@ -61,14 +60,14 @@ func TestConfigMapOfSite(t *testing.T) {
 			name:         "no cluster",
 			cluster:      nil,
 			podNamespace: "own",
-			site:         policy.WANIP{},
+			site:         tree.WANIP{},
 			want:         configMap{},
 			wantErr:      "targets.site.wanIP: requires kubernetes.enabled",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Setenv("POD_NAMESPACE", c.podNamespace)
-			got, err := newSites(c.cluster, slog.New(slog.DiscardHandler)).targetsOf(configurationWith(c.site))
+			got, err := newSites(c.cluster, slog.New(slog.DiscardHandler), func() {}).targetsOf(targetsWith(c.site))
 			if c.wantErr != "" {
 				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
 					t.Errorf("got %v, %v; want the error %q", got, err, c.wantErr)
@@ -85,12 +84,14 @@ func TestConfigMapOfSite(t *testing.T) {
 // Targets with the same ConfigMap share a reader, which runs until no target needs it.
 func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	s := newSites(apiservertest.New(t).Config(), slog.New(slog.DiscardHandler))
+	s := newSites(apiservertest.New(t).Config(), slog.New(slog.DiscardHandler), func() {})
 	registry.MustRegister(s)
 	one := source{configMap: configMap{"dns", "one"}}
 	other := source{configMap: configMap{"dns", "other"}}
-	targetWith := func(from source) siteTarget { return siteTarget{source: from, v4: true} }
-	err := s.update(t.Context(), map[string]siteTarget{"a": targetWith(one), "b": targetWith(one), "c": targetWith(other)})
+	targetWith := func(from source) tree.Target {
+		return tree.Target{WANIP: &tree.WANIP{Namespace: from.namespace, Name: from.name, Families: []string{"ipv4"}}}
+	}
+	err := s.Use(t.Context(), tree.Targets{"a": targetWith(one), "b": targetWith(one), "c": targetWith(other)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,20 +101,20 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 
 	reader := s.readers[one]
 	deadline := time.Now().Add(time.Minute)
-	for !strings.Contains(s.site("a").V4.Why, "no ConfigMap dns/one") {
+	for r, _ := s.Read("a"); !strings.Contains(r.Why, "no ConfigMap dns/one"); r, _ = s.Read("a") {
 		if time.Now().After(deadline) {
-			t.Fatalf("the missing ConfigMap is not reported: %+v", s.site("a").V4)
+			t.Fatalf("the missing ConfigMap is not reported: %+v", r)
 		}
 		time.Sleep(time.Millisecond)
 	}
 
-	if err := s.update(t.Context(), map[string]siteTarget{"a": targetWith(one)}); err != nil {
+	if err := s.Use(t.Context(), tree.Targets{"a": targetWith(one)}); err != nil {
 		t.Fatal(err)
 	}
 	if s.readers[one] != reader || s.readers[other] != nil {
 		t.Error("the reader in use was replaced, or the unused one was kept")
 	}
-	if site := s.site("c"); site != (policy.Site{}) {
+	if site, exists := s.Read("c"); exists {
 		t.Errorf("a removed target has the addresses %v", site)
 	}
 
@@ -133,26 +134,34 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	}
 }
 
-// Former addresses are those in the ConfigMap and those that the webhook has seen itself.
-func TestFormerAddresses(t *testing.T) {
+func TestTheReadingOfASite(t *testing.T) {
 	addr := netip.MustParseAddr
-	r := &siteReader{seen: []netip.Addr{addr("5.5.5.5"), addr("2620:fe::5")}}
-	s := wanip.Snapshot{State: wanip.State{
+	v4, v6 := wanip.Reading{Kind: wanip.Known, Addr: addr("8.8.8.8")}, wanip.Reading{Kind: wanip.Known, Addr: addr("2620:fe::2")}
+	stale, absent := wanip.Reading{Why: "stale"}, wanip.Reading{Kind: wanip.Absent}
+	state := wanip.State{
 		IPv4: wanip.Finding{Status: wanip.Holding, Addr: addr("8.8.8.8")},
 		History: []wanip.Change{
 			{Sequence: 1, Family: wanip.IPv4, Addr: addr("9.9.9.9")},
 			{Sequence: 2, Family: wanip.IPv6, Addr: addr("2620:fe::1")},
 			{Sequence: 3, Family: wanip.IPv4, Addr: addr("8.8.8.8")},
 		},
-	}}
-	got := r.former(s, wanip.IPv4)
-	for _, want := range []string{"9.9.9.9", "8.8.8.8", "5.5.5.5"} {
-		if !slices.Contains(got, addr(want)) {
-			t.Errorf("%s is missing in the former addresses %v", want, got)
-		}
 	}
-	if slices.ContainsFunc(got, netip.Addr.Is6) {
-		t.Errorf("the former IPv4 addresses %v include an IPv6 address", got)
+	for name, c := range map[string]struct {
+		target     siteTarget
+		v4, v6     wanip.Reading
+		want, why  string
+		hadOldIPv4 bool
+	}{
+		"both":                          {siteTarget{v4: true, v6: true}, v4, v6, "8.8.8.8, 2620:fe::2", "", true},
+		"both are unknown":              {siteTarget{v4: true, v6: true}, stale, stale, "", "stale", true},
+		"only IPv4 is selected":         {siteTarget{v4: true}, v4, stale, "8.8.8.8", "", true},
+		"only IPv6 is selected":         {siteTarget{v6: true}, stale, v6, "2620:fe::2", "", false},
+		"the selected family is absent": {siteTarget{v6: true}, v4, absent, "", "", false},
+	} {
+		r := readingOf(wanip.Snapshot{IPv4: c.v4, IPv6: c.v6, State: state}, c.target.uses)
+		if r.String() != c.want || r.Why != c.why || r.HasUnknown() != (c.why != "") || slices.Contains(r.Former, "9.9.9.9") != c.hadOldIPv4 {
+			t.Errorf("%s: got %+v", name, r)
+		}
 	}
 }
 
@@ -162,25 +171,21 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
 	api := apiservertest.New(t)
 	api.Fail(apiservertest.Fault{Silent: true})
-	s := newSites(api.Config(), slog.New(slog.DiscardHandler))
+	s := newSites(api.Config(), slog.New(slog.DiscardHandler), func() {})
 	// reload sets the detection of the target "site". The target "other" has the same ConfigMap, and never has detection.
-	reload := func(site *policy.Detect) (otherReader, siteReader *siteReader) {
+	reload := func(site *tree.Detect) (otherReader, siteReader *siteReader) {
 		t.Helper()
-		f := configurationWith(policy.WANIP{Detect: site})
-		f.Targets["other"] = policy.Target{WANIP: &policy.WANIP{}}
-		targets, err := s.targetsOf(f)
-		if err == nil {
-			err = s.update(t.Context(), targets)
-		}
-		if err != nil {
+		f := targetsWith(tree.WANIP{Detect: site})
+		f["other"] = tree.Target{WANIP: &tree.WANIP{}}
+		if err := s.Use(t.Context(), f); err != nil {
 			t.Fatal(err)
 		}
 		_, otherReader, _, _ = s.lookUp("other")
 		_, siteReader, _, _ = s.lookUp("site")
 		return otherReader, siteReader
 	}
-	detectWith := func(domain string) *policy.Detect {
-		return &policy.Detect{Sources: []string{"a=https://a." + domain, "b=https://b." + domain, "c=https://c." + domain}, Need: 3}
+	detectWith := func(domain string) *tree.Detect {
+		return &tree.Detect{Sources: []string{"a=https://a." + domain, "b=https://b." + domain, "c=https://c." + domain}, Need: 3}
 	}
 
 	other, first := reload(detectWith("one.example"))
@@ -188,7 +193,6 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 		t.Error("a target without detection shares the reader of one with detection")
 	}
 
-	first.seen = []netip.Addr{netip.MustParseAddr("5.5.5.5")}
 	if otherAgain, firstAgain := reload(detectWith("one.example")); otherAgain != other || firstAgain != first {
 		t.Error("a reader was replaced although its settings are the same")
 	}
@@ -197,32 +201,10 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 	if second == first {
 		t.Error("the reader was not replaced after its settings have changed")
 	}
-	if !slices.Equal(second.seen, first.seen) {
-		t.Errorf("the new reader knows the addresses %v, want those of the previous one, %v", second.seen, first.seen)
-	}
-	second.seen[0] = netip.MustParseAddr("6.6.6.6")
-	if first.seen[0] == second.seen[0] {
-		t.Error("the addresses of two readers share their memory")
-	}
 
-	var noDetection *policy.Detect
+	var noDetection *tree.Detect
 	if _, last := reload(noDetection); last != other || len(s.readers) != 1 {
 		t.Errorf("%d readers after detection was disabled, want only the one without", len(s.readers))
-	}
-}
-
-// An address that becomes valid again is the latest one.
-func TestReturningAddressIsRemembered(t *testing.T) {
-	r := &siteReader{}
-	returning := netip.MustParseAddr("9.9.9.9")
-	r.remember(returning)
-	for i := range byte(maxSeenAddresses - 1) {
-		r.remember(netip.AddrFrom4([4]byte{8, 8, 8, i}), netip.Addr{})
-	}
-	r.remember(returning)
-	r.remember(netip.MustParseAddr("1.1.1.1"))
-	if len(r.seen) != maxSeenAddresses || !slices.Contains(r.seen, returning) {
-		t.Errorf("remembered %v, want %d addresses with %s", r.seen, maxSeenAddresses, returning)
 	}
 }
 
@@ -255,7 +237,7 @@ func TestMetricsOfSites(t *testing.T) {
 		"absent":  {wanip.Reading{Kind: wanip.Absent}, map[string]float64{}},
 	} {
 		registry := prometheus.NewPedanticRegistry()
-		registry.MustRegister(siteMetrics{newSites(nil, slog.New(slog.DiscardHandler)), c.reading})
+		registry.MustRegister(siteMetrics{newSites(nil, slog.New(slog.DiscardHandler), func() {}), c.reading})
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -11,9 +11,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/election"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/server/combined"
-	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/statelease"
+	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/stored"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
@@ -23,7 +22,8 @@ import (
 func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces int) *Server {
 	t.Helper()
 	s := &Server{log: slog.New(slog.DiscardHandler)}
-	s.targets, s.combined = healthcheck.New(s.log, func() {}), combined.New(combined.Sources{})
+	s.targets = targetwatch.New(s.log, func() {})
+	s.checks = s.targets.Checks
 	s.state.Lease = &statelease.Lease{Leases: &leaseClient{leaseServer: leases}, Name: "webhook"}
 	p, err := providerFor(memoryZone(t), func(*view.Config) {})
 	if err != nil {

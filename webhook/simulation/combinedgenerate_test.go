@@ -90,6 +90,12 @@ func (g *generator) combinedStep(target member) combinedStep {
 		s.Reload = true
 	default:
 		s.Change = new(pick(g, changes...))
+		for range pick(g, 0, 0, 0, 1, 2) {
+			other := pick(g, changes...)
+			if !slices.ContainsFunc(append(s.Others, *s.Change), func(c sourceChange) bool { return c.Number == other.Number }) {
+				s.Others = append(s.Others, other)
+			}
+		}
 		s.Outage = maybe(g, 10, serverDown, apiDown)
 	}
 	return s
@@ -101,7 +107,7 @@ func (m member) changes() []sourceChange {
 	moved := func(c sourceCondition) sourceChange { return sourceChange{Number: m.Number, Condition: c, Moves: true} }
 	line := []sourceChange{to(works), moved(works), to(isDown), to(isDown), to(behindCGNAT), to(isUnknown)}
 	return map[memberKind][]sourceChange{
-		checkedMember:  {to(works), to(works), to(isDown), to(isDown), to(isDown)},
+		checkedMember:  {to(works), to(works), to(isDown), to(isDown), to(isDown), to(isMistyped), to(isMistyped)},
 		serviceMember:  {to(works), moved(works), to(isDown), to(isDeleted)},
 		balancerMember: {to(works), moved(works), to(isDown), to(isDeleted), to(isUnknown)},
 		lineMember:     line,

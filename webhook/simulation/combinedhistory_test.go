@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // combinedHistory is the input of a simulation with one combined target, to which a rule rewrites all names.
@@ -55,10 +56,11 @@ const (
 
 // combinedStep is one event, and the time until the next one.
 type combinedStep struct {
-	Change  *sourceChange `shrink:"whole"`
-	Restart bool          // the leader restarts
-	Reload  bool          // the view gets another TTL
-	Outage  faultKind     // it lasts for this step, and begins before its change
+	Change  *sourceChange  `shrink:"whole"`
+	Others  []sourceChange // they happen at the same time as Change
+	Restart bool           // the leader restarts
+	Reload  bool           // the view gets another TTL
+	Outage  faultKind      // it lasts for this step, and begins before its change
 	Wait    time.Duration
 }
 
@@ -80,6 +82,7 @@ const (
 	isDeleted   sourceCondition = "gone"        // the Service is deleted
 	behindCGNAT sourceCondition = "cgnat"       // the line has an address that nobody can reach
 	isUnknown   sourceCondition = "unknown"     // lookups fail, or the ConfigMap is deleted
+	isMistyped  sourceCondition = "mistyped"    // an edit has given the check a port that never responds
 	lacksPrefix sourceCondition = "prefix lost" // only the IPv4 address of the line is known
 )
 
@@ -111,8 +114,11 @@ func (all sources) after(c *sourceChange) sources {
 		return all
 	}
 	s := all.of(c.Number)
+	if s.condition == isMistyped && c.Condition != works { // the webhook cannot know that
+		return all
+	}
 	s.condition, s.wasDead = c.Condition, s.wasDead || c.Condition.isDead()
-	s.wasUnknown = s.wasUnknown || c.Condition == isUnknown
+	s.wasUnknown = s.wasUnknown || c.Condition == isUnknown || c.Condition == isMistyped
 	if c.Moves {
 		s.generation++
 	}
@@ -144,32 +150,34 @@ func (m member) flattened() []member {
 	return all
 }
 
+const mistypedPort = 433
+
 // combinedCheck is the check of a checkedMember.
-func combinedCheck() *policy.Check {
-	return &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
+func combinedCheck() *tree.Check {
+	return &tree.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
 }
 
 // target returns the settings of the member.
-func (m member) target() policy.Target {
+func (m member) target() tree.Target {
 	var names []string
 	for _, below := range m.Members {
 		names = append(names, below.name())
 	}
 	only := strings.Join(names, "")
 	nameServers := []string{lookupServer}
-	return map[memberKind]policy.Target{
+	return map[memberKind]tree.Target{
 		staticMember:   {Static: []string{sourceIPv4(m.Number, 0)}},
 		checkedMember:  {Static: []string{sourceIPv4(m.Number, 0)}, Check: combinedCheck()},
-		serviceMember:  {Service: &policy.Object{Namespace: "infra", Name: m.name()}},
-		balancerMember: {Service: &policy.Object{Namespace: "infra", Name: m.name()}},
-		lineMember:     {WANIP: &policy.WANIP{Namespace: "infra", Name: m.name()}},
-		dualLineMember: {WANIP: &policy.WANIP{Namespace: "infra", Name: m.name()}},
+		serviceMember:  {Service: &tree.Object{Namespace: "infra", Name: m.name()}},
+		balancerMember: {Service: &tree.Object{Namespace: "infra", Name: m.name()}},
+		lineMember:     {WANIP: &tree.WANIP{Namespace: "infra", Name: m.name()}},
+		dualLineMember: {WANIP: &tree.WANIP{Namespace: "infra", Name: m.name()}},
 		natMember:      {NAT: map[string]string{"198.51.100.0/28": fmt.Sprintf("198.19.%d.0/28", m.Number)}},
-		ownMember:      {Resolve: &policy.Resolve{NameServers: nameServers}},
+		ownMember:      {Resolve: &tree.Resolve{NameServers: nameServers}},
 		firstMember:    {First: names},
 		allMember:      {All: names},
-		resolveMember:  {Resolve: &policy.Resolve{Target: only, NameServers: nameServers}},
-		hostPartMember: {HostPart: &policy.HostPart{Prefix: only, Length: m.Length, Address: map[bool]string{true: fixedHostPart}[m.IsFixed]}},
+		resolveMember:  {Resolve: &tree.Resolve{Target: only, NameServers: nameServers}},
+		hostPartMember: {HostPart: &tree.HostPart{Prefix: only, Length: m.Length, Address: map[bool]string{true: fixedHostPart}[m.IsFixed]}},
 	}[m.Kind]
 }
 
@@ -198,7 +206,7 @@ func (h *combinedHistory) asHistory() *history {
 		},
 		Config: configuration{
 			Views:   []viewSettings{{Name: "public", TTL: 10 * time.Second, Rules: []policy.Rule{rule}}},
-			Targets: map[string]policy.Target{},
+			Targets: tree.Targets{},
 		},
 	}
 	for _, m := range h.Target.flattened() {

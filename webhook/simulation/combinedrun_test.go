@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -58,7 +59,7 @@ func simulateCombined(t *testing.T, h *combinedHistory, log *slog.Logger) (found
 		for _, s := range h.Steps {
 			r.executeCombined(ctx, s)
 		}
-		r.recoverAll()
+		r.recoverAll(ctx)
 		stopExternalDNS()
 		r.stopReplicas()
 		found = r.failures
@@ -115,14 +116,12 @@ func (r *combinedRun) executeCombined(ctx context.Context, s combinedStep) {
 		subject := map[faultKind]string{serverDown: strconv.Itoa(permanentServer)}[s.Outage]
 		r.base.faults = map[fault]bool{{s.Outage, subject}: true}
 	}
-	r.show(r.sources.Load().after(s.Change))
-	if s.Reload {
-		r.base.config = *clone(&r.base.config)
-		r.base.config.Views[0].TTL += time.Second
-		for _, webhook := range r.replicas {
-			mustSucceed(webhook.Use(ctx, r.file(r.base.config), reuseBackends))
-		}
+	next := r.sources.Load().after(s.Change)
+	for _, other := range s.Others {
+		next = next.after(&other)
 	}
+	r.show(next)
+	r.reload(ctx, s.Reload)
 	if s.Restart {
 		r.restart(ctx, r.file(r.base.config))
 	}
@@ -138,10 +137,33 @@ func (r *combinedRun) executeCombined(ctx context.Context, s combinedStep) {
 	}
 }
 
+// reload gives the checks the ports that their sources call for, and on request, the view another TTL.
+func (r *combinedRun) reload(ctx context.Context, editsTTL bool) {
+	edited := *clone(&r.base.config)
+	if editsTTL {
+		edited.Views[0].TTL += time.Second
+	}
+	for _, m := range r.plan.Target.flattened() {
+		target := m.target()
+		if r.sources.Load().of(m.Number).condition == isMistyped {
+			target.Check.TCP = mistypedPort
+		}
+		edited.Targets[m.name()] = target
+	}
+	if !editsTTL && reflect.DeepEqual(edited.Targets, r.base.config.Targets) {
+		return
+	}
+	r.base.config = edited
+	for _, webhook := range r.replicas {
+		mustSucceed(webhook.Use(ctx, r.file(r.base.config), reuseBackends))
+	}
+}
+
 // recoverAll lets all sources work, and waits for the names to return.
-func (r *combinedRun) recoverAll() {
+func (r *combinedRun) recoverAll(ctx context.Context) {
 	r.log.Info("STEP", "number", r.step.Add(1), "step", "all sources work")
 	r.show(r.sources.Load().recovered())
+	r.reload(ctx, false)
 	r.pass(timeToFollow)
 	r.checkDead()
 	for end := time.Now().Add(longestReturn); r.firstNotPreferred() >= 0 && time.Now().Before(end) && !r.hasLostOrLeaked(); {

@@ -4,7 +4,7 @@ import (
 	"hash/crc32"
 	"math/rand/v2"
 
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
@@ -22,19 +22,19 @@ func generateWrapped(seed uint64) *history {
 }
 
 // wrapped returns the targets as members of the wrappers. The outermost wrapper of each target takes its name.
-func wrapped(targets map[string]policy.Target, wrappers []memberKind) map[string]policy.Target {
+func wrapped(targets tree.Targets, wrappers []memberKind) tree.Targets {
 	if len(wrappers) == 0 {
 		return targets
 	}
-	all := map[string]policy.Target{}
+	all := tree.Targets{}
 	for name, target := range targets {
 		for _, kind := range wrappers {
 			inner := name + "-in-" + string(kind)
 			all[inner] = target
-			target = map[memberKind]policy.Target{
+			target = map[memberKind]tree.Target{
 				firstMember:   {First: []string{inner}},
 				allMember:     {All: []string{inner}},
-				resolveMember: {Resolve: &policy.Resolve{Target: inner, NameServers: []string{lookupServer}}},
+				resolveMember: {Resolve: &tree.Resolve{Target: inner, NameServers: []string{lookupServer}}},
 			}[kind]
 		}
 		all[name] = target

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // mayBeHeldAfterEdit reports whether a reload, or a new address of a target, has replaced a rule that may select a name by one that
@@ -56,7 +57,7 @@ func (m moment) skips(rule publishingRule, at name, now moment) bool {
 type publishingRule struct {
 	number    int // in its view, from 1
 	match     policy.Match
-	target    policy.Target
+	target    tree.Target
 	addresses []string // of the target's Service, Gateway or site
 	isLimited bool     // its view or its NAT does not publish every address
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/edittest"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 )
 
@@ -206,7 +206,7 @@ func TestEverySettingIsEdited(t *testing.T) {
 	}
 	got := slices.Concat(
 		edittest.Unedited(workingSetup(), viewKind, "", reflect.TypeFor[config.View]()),
-		edittest.Unedited(workingSetup(), targetKind, "", reflect.TypeFor[policy.Target]()),
+		edittest.Unedited(workingSetup(), targetKind, "", reflect.TypeFor[tree.Target]()),
 		edittest.Unedited(workingSetup(), settingsKind, "", reflect.TypeFor[config.File]()),
 	)
 	want := slices.Concat(slices.Collect(maps.Values(reasons))...)

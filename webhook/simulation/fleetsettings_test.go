@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 const (
@@ -68,7 +69,7 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 			{Name: "internal", Server: internalServer, Rules: []policy.Rule{dropPublic, keep}},
 			{Name: "public", Server: publicServer, Rules: []policy.Rule{public, {Action: policy.Drop}}},
 		},
-		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
+		Targets: tree.Targets{"hub": {Static: []string{hubAddress}}},
 		Names:   policy.Names{Exclusive: &c.Exclusive}, Overrides: policy.Overrides{Share: new(true)},
 	})
 	f.Views[internalServer].Zones = []string{parentZone}

@@ -8,6 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // The histories in this file contain no expected records. simulate runs each one, and checks the properties that must hold in every
@@ -29,7 +30,7 @@ func withRules(rules ...policy.Rule) *history {
 		Installation: installation{Sources: []string{"ingress"}, Owner: "spoke"},
 		Config: configuration{
 			Views:   []viewSettings{{Name: "public", TTL: 10 * time.Second, Rules: rules}},
-			Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+			Targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 		},
 	}
 }
@@ -143,9 +144,9 @@ func deletesSoon(h *history) {
 
 // viewHistories returns regression cases that combine views, zones or reloads with other features. Each name says what must be true.
 func viewHistories() map[string]*history {
-	hubFollows := func(name string, check *policy.Check) func(*history) {
+	hubFollows := func(name string, check *tree.Check) func(*history) {
 		return func(h *history) {
-			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: name}, Check: check}
+			h.Config.Targets["hub"] = tree.Target{Service: &tree.Object{Namespace: "infra", Name: name}, Check: check}
 		}
 	}
 	highLatency := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
@@ -187,7 +188,7 @@ func viewHistories() map[string]*history {
 			reloads(defaultStepWait, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
 
 		"a renamed target is still checked": withRules(toHub()).
-			where(hubFollows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
+			where(hubFollows("pair", &tree.Check{TCP: 80, Every: time.Second, Failures: 1})).
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			reloads(defaultStepWait, func(c *configuration) { swapTargets(c, "hub", "edge") }).
 			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
@@ -261,14 +262,14 @@ func viewHistories() map[string]*history {
 
 		"a translated address is not replaced by the object's own when the view becomes private": withoutRules().
 			where(func(h *history) {
-				h.Config.Targets["hub"] = policy.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.0.0/24"}}
+				h.Config.Targets["hub"] = tree.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.0.0/24"}}
 			}).
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-target", "hub")).
 			reloads(defaultStepWait, func(c *configuration) { c.Views[0].Name, c.Views[0].Addresses = "lab", []string{"private"} }),
 
 		"a kept name follows its target beside the IPv6 address of its object": withRules(
 			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true}).
-			where(hubFollows("pair", &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2})).
+			where(hubFollows("pair", &tree.Check{TCP: 443, Every: 3 * time.Second, Failures: 2})).
 			where(func(h *history) { h.Installation.SlowInterval = true }).
 			withSources("crd").
 			withObjects(ingress("o1", www, "2001:db8:1::1").ofKind("crd")).
@@ -355,7 +356,7 @@ func objectHistories() map[string]*history {
 			withSources("crd").
 			withObjects(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.1.0.1"}, Text: "text"}).
 			reloads(time.Minute, func(c *configuration) {
-				c.Views[0].Rules, c.Targets["hub"] = []policy.Rule{toHub()}, policy.Target{Static: []string{"hub.example.net"}}
+				c.Views[0].Rules, c.Targets["hub"] = []policy.Rule{toHub()}, tree.Target{Static: []string{"hub.example.net"}}
 			}),
 
 		"an address beside a TXT record is not replaced by the host name of another object": withoutRules().
@@ -372,12 +373,12 @@ func objectHistories() map[string]*history {
 		"a name stays after an edit of NAT that only maps the addresses of nodes": withRules(toHub()).
 			withSources("service").
 			where(func(h *history) {
-				h.Config.Targets["hub"] = policy.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.1.0/24", "10.2.0.0/24": "198.19.2.0/24"}}
+				h.Config.Targets["hub"] = tree.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.1.0/24", "10.2.0.0/24": "198.19.2.0/24"}}
 			}).
 			withObjects(ingress("o1", www, "10.2.0.1").ofKind("service"),
 				object{Name: "o2", Kind: "service", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.1.0.2"}, NodePort: true}).
 			reloads(time.Minute, func(c *configuration) {
-				c.Targets["hub"] = policy.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.0.0/24"}}
+				c.Targets["hub"] = tree.Target{NAT: map[string]string{"10.1.0.0/24": "198.19.0.0/24"}}
 			}),
 
 		"an object is paused while it loses its address and its host": withoutRules().
@@ -468,7 +469,7 @@ func objectHistories() map[string]*history {
 			withSources("crd", "traefik-proxy").
 			where(exclude(byAddressRule)).
 			where(func(h *history) {
-				h.Config.Targets["hub"] = policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
+				h.Config.Targets["hub"] = tree.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
 			}).
 			withObjects(object{
 				Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // TestRegressionHistoriesKeepAllProperties runs the histories in this file. They contain no expected records: each name says what
@@ -375,7 +376,7 @@ func excludedHistories() map[string]*history {
 			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepAliases: true}).
 			where(forcesDefaultTarget).
 			where(func(h *history) {
-				h.Config.Targets["hub"] = policy.Target{NAT: map[string]string{"198.51.100.0/24": "198.19.2.0/24"}}
+				h.Config.Targets["hub"] = tree.Target{NAT: map[string]string{"198.51.100.0/24": "198.19.2.0/24"}}
 			}).
 			withSources("crd").
 			withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd").excluded(), ingress("o2", www, "lb.example.net").ofKind("crd")).
@@ -399,8 +400,8 @@ func excludedHistories() map[string]*history {
 		"the set identifier of a refused object is not published for a listed host": withRules(toHubEvenWithoutObject(www)).
 			where(func(h *history) {
 				h.Exclusion, h.Installation.SlowInterval = byRefusal, true
-				h.Config.Targets["hub"] = policy.Target{
-					Static: []string{"203.0.113.31", "203.0.113.32"}, Check: &policy.Check{TCP: 80, Every: 4 * time.Second, Failures: 1},
+				h.Config.Targets["hub"] = tree.Target{
+					Static: []string{"203.0.113.31", "203.0.113.32"}, Check: &tree.Check{TCP: 80, Every: 4 * time.Second, Failures: 1},
 				}
 			}).
 			withSources("gateway-httproute").

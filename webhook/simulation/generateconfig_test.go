@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // generator creates one history. All values come from small sets, so that objects, rules and faults often concern the same name.
@@ -133,21 +134,21 @@ func checkedAddresses() []string {
 	return []string{"203.0.113.31", "203.0.113.32", "203.0.113.41", "203.0.113.42"}
 }
 
-func (g *generator) target() policy.Target {
-	check := pick(g, &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}, &policy.Check{TCP: 80, Every: 4 * time.Second, Failures: 1})
+func (g *generator) target() tree.Target {
+	check := pick(g, &tree.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}, &tree.Check{TCP: 80, Every: 4 * time.Second, Failures: 1})
 	target := pick(g,
-		policy.Target{Static: []string{"203.0.113.10"}},
-		policy.Target{Static: []string{"203.0.113.10"}},
-		policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}},
-		policy.Target{Static: []string{"hub.example.net"}},
-		policy.Target{Static: checkedAddresses()[:2], Check: check},
-		policy.Target{Service: &policy.Object{Namespace: "infra", Name: "pair"}, Check: check},
-		policy.Target{Service: &policy.Object{Namespace: "infra", Name: "edge"}},
-		policy.Target{Gateway: &policy.Object{Namespace: "infra", Name: pick(g, "outer", "inner")}},
-		policy.Target{WANIP: &policy.WANIP{Namespace: "infra", Name: "site", Plain: g.chance(20), Families: maybe(g, 30, []string{"ipv4"})}},
+		tree.Target{Static: []string{"203.0.113.10"}},
+		tree.Target{Static: []string{"203.0.113.10"}},
+		tree.Target{Static: []string{"203.0.113.20", "2001:db8::20"}},
+		tree.Target{Static: []string{"hub.example.net"}},
+		tree.Target{Static: checkedAddresses()[:2], Check: check},
+		tree.Target{Service: &tree.Object{Namespace: "infra", Name: "pair"}, Check: check},
+		tree.Target{Service: &tree.Object{Namespace: "infra", Name: "edge"}},
+		tree.Target{Gateway: &tree.Object{Namespace: "infra", Name: pick(g, "outer", "inner")}},
+		tree.Target{WANIP: &tree.WANIP{Namespace: "infra", Name: "site", Plain: g.chance(20), Families: maybe(g, 30, []string{"ipv4"})}},
 	)
 	if e := g.exposure; e.chance(12) {
-		target = policy.Target{NAT: map[string]string{"10.1.0.0/24": pick(e, "198.19.0.0/24", "198.19.1.0/24")}}
+		target = tree.Target{NAT: map[string]string{"10.1.0.0/24": pick(e, "198.19.0.0/24", "198.19.1.0/24")}}
 		if e.chance(70) {
 			maps.Copy(target.NAT, map[string]string{
 				"10.0.0.0/14": "100.128.0.0/14", "198.51.100.0/24": "198.19.2.0/24", "2001:db8:1::/48": "2001:db8:a::/48",
@@ -285,7 +286,7 @@ func (g *generator) names() policy.Names {
 func (g *generator) configuration() configuration {
 	const maxAttempts = 1000
 	for attempt := 0; ; attempt++ {
-		c := configuration{Targets: map[string]policy.Target{"hub": g.target()}, Names: g.names(), NoFailover: g.chance(10)}
+		c := configuration{Targets: tree.Targets{"hub": g.target()}, Names: g.names(), NoFailover: g.chance(10)}
 		if g.chance(35) {
 			c.Targets["edge"] = g.target()
 		}
@@ -347,7 +348,7 @@ func (g *generator) reloaded(before configuration) *configuration {
 // swapTargets exchanges two names of targets, also in the rules. If only one of them exists, it is renamed.
 func swapTargets(c *configuration, a, b string) {
 	other := map[string]string{a: b, b: a}
-	renamed := map[string]policy.Target{}
+	renamed := tree.Targets{}
 	for name, target := range c.Targets {
 		renamed[other[name]] = target
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // history is the input of one simulation. It is plain data, so that shrink can remove any part of it.
@@ -84,7 +85,7 @@ const (
 // configuration contains the settings that a reload can change.
 type configuration struct {
 	Views      []viewSettings
-	Targets    map[string]policy.Target
+	Targets    tree.Targets
 	Overrides  policy.Overrides
 	Names      policy.Names
 	Rails      *config.Rails `shrink:"whole"` // nil: the defaults

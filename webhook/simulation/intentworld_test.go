@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // The functions in this file turn the spec of an intentHistory into objects, a configuration and flags of external-dns.
@@ -44,7 +45,7 @@ func (h *intentHistory) configuration(s spec) configuration {
 	c := configuration{Rails: &h.Rails, Names: policy.Names{Exclusive: &h.Exclusive}}
 	if h.Rewrites {
 		public.Addresses = policy.Addresses{"public"}
-		c.Targets = map[string]policy.Target{"hub": {Static: []string{s.hubAddress()}}}
+		c.Targets = tree.Targets{"hub": {Static: []string{s.hubAddress()}}}
 	}
 	c.Views = []viewSettings{public, {Name: "internal", Server: internalSide, TTL: ttl}}
 	return c

@@ -105,7 +105,7 @@ func (n *network) forWebhook() server.Network {
 			return s
 		},
 		Dial: func(_ context.Context, _, address string) (net.Conn, error) {
-			if host, _, _ := net.SplitHostPort(address); n.has(addressDown, host) {
+			if host, port, _ := net.SplitHostPort(address); n.has(addressDown, host) || port == strconv.Itoa(mistypedPort) {
 				return nil, errors.New("connection refused")
 			}
 			return connection{}, nil

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // workObject is a Kubernetes object of a project.
@@ -108,7 +109,7 @@ func (v workValues) configuration() configuration {
 	}
 	internal := []policy.Rule{{Match: policy.Match{Labels: map[string]string{"class": "none"}}, Action: policy.Drop}}
 	return configuration{
-		Targets: map[string]policy.Target{"hub": {Static: []string{v.hub}}},
+		Targets: tree.Targets{"hub": {Static: []string{v.hub}}},
 		Views: []viewSettings{
 			{Name: "internal", Server: internalServer, TTL: v.ttl, Rules: internal},
 			{Name: "public", Server: publicServer, TTL: v.ttl, Addresses: policy.OnlyPublic(), Rules: public},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // In each of these histories, a shared view keeps or chooses a record that a new pod would not publish.
@@ -34,8 +35,8 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 		"alias, text":   withoutRules().withSources("ingress", "crd").withObjects(alias).then(step{Put: &text}),
 		"text, alias":   withoutRules().withSources("ingress", "crd").withObjects(text).then(step{Put: &alias}),
 		"target without an address": withRules(toHub()).withObjects(front).then(loses("edge")).where(func(h *history) {
-			check := &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
-			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: "edge"}, Check: check}
+			check := &tree.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
+			h.Config.Targets["hub"] = tree.Target{Service: &tree.Object{Namespace: "infra", Name: "edge"}, Check: check}
 		}),
 		"older object of another team": withoutRules().withObjects(front, rival).where(func(h *history) { h.Config.Names.Exclusive = new(true) }).
 			then(step{Put: new(ingress("o1", shop, "10.1.0.1"))}, step{Restart: true}, loses("o1"), loses("o2")),

@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -42,7 +43,7 @@ func (c scenario) history() *history {
 }
 
 // rewritingTo returns a history that rewrites all names to a target.
-func rewritingTo(target policy.Target) *history {
+func rewritingTo(target tree.Target) *history {
 	return withRules(toHub()).where(func(h *history) { h.Config.Targets["hub"] = target })
 }
 
@@ -58,11 +59,11 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 	original, moved := putting(wwwAt("198.51.100.1")), putting(wwwAt("198.51.100.2"))
 	works, reverted := serving(serviceBehavior{}), reloading(nil)
 	pause, resume := deed((*stage).pauseExternalDNS), deed((*stage).startExternalDNS)
-	atSite := func(fallback *policy.Detect) *history {
-		return rewritingTo(policy.Target{WANIP: &policy.WANIP{Namespace: "infra", Name: "site", Families: []string{"ipv4"}, Detect: fallback}})
+	atSite := func(fallback *tree.Detect) *history {
+		return rewritingTo(tree.Target{WANIP: &tree.WANIP{Namespace: "infra", Name: "site", Families: []string{"ipv4"}, Detect: fallback}})
 	}
 	checked := func() *history {
-		return rewritingTo(policy.Target{Static: checkedAddresses()[:2], Check: &policy.Check{TCP: 443, Every: 4 * time.Second, Failures: 2}})
+		return rewritingTo(tree.Target{Static: checkedAddresses()[:2], Check: &tree.Check{TCP: 443, Every: 4 * time.Second, Failures: 2}})
 	}
 	sharing := func() *history {
 		return withRules(policy.Rule{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}})
@@ -114,7 +115,7 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			setup: atSite(nil), cause: starting(objectMissing, "site"), repair: ending(objectMissing, "site"), state: status.Held,
 		},
 		problem.TargetAddressUnknown: {
-			setup: rewritingTo(policy.Target{Service: &policy.Object{Namespace: "infra", Name: "pair"}}),
+			setup: rewritingTo(tree.Target{Service: &tree.Object{Namespace: "infra", Name: "pair"}}),
 			cause: starting(addressLost, "pair"), repair: ending(addressLost, "pair"), state: status.Published,
 		},
 		problem.RequestsFail: {
@@ -141,7 +142,7 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 		},
 		problem.CertificateExpires: {cause: usingCertificate(day), repair: usingCertificate(100 * day), state: status.Published},
 		problem.SiteAddressFallback: {
-			setup: atSite(&policy.Detect{Sources: []string{"a=" + serveSTUN(t), "b=" + serveSTUN(t), "c=" + serveSTUN(t)}, Need: 3}),
+			setup: atSite(&tree.Detect{Sources: []string{"a=" + serveSTUN(t), "b=" + serveSTUN(t), "c=" + serveSTUN(t)}, Need: 3}),
 			cause: starting(objectMissing, "site"), repair: ending(objectMissing, "site"), state: status.Published,
 		},
 		problem.SiteWarning: {setup: atSite(nil), cause: starting(urlFails, "site"), repair: ending(urlFails, "site"), state: status.Published},
@@ -150,17 +151,19 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			repair: inOrder(ending(updatesRejected, www), resume), state: status.Failed,
 		},
 		problem.FailoverPutOff: {
-			setup: atSite(nil), repair: resume, state: status.Published,
-			cause: inOrder(pause, movingSite("93.184.216.2"), movingSite("93.184.216.3"), movingSite("93.184.216.4"), movingSite("93.184.216.5")),
+			setup: atSite(nil), cause: inOrder(pause, flapping(true)), repair: inOrder(flapping(false), resume), state: status.Published,
 		},
 		problem.FailoverIncomplete: {
-			setup: atSite(nil), state: status.Published,
-			repair: inOrder(reverted, waiting(time.Minute), movingSite("93.184.216.3")),
+			setup: atSite(nil), state: status.LeftAlone, repair: inOrder(reverted, resume),
 			cause: inOrder(reloading(func(f *config.File) { f.ExternalDNS.TXTOwnerID = "sopke" }), resting(time.Minute),
-				waiting(time.Minute), movingSite("93.184.216.2")),
+				waiting(time.Minute), pause, movingSite("93.184.216.2")),
 		},
 		problem.HealthCheckFails: {
 			setup: checked(), cause: starting(addressDown, checkedAddresses()[0]), repair: ending(addressDown, checkedAddresses()[0]),
+			state: status.Published,
+		},
+		problem.MemberFails: {
+			setup: withReserve(), cause: starting(addressDown, checkedAddresses()[0]), repair: ending(addressDown, checkedAddresses()[0]),
 			state: status.Published,
 		},
 		problem.EndpointsUnknown: {
@@ -257,4 +260,14 @@ func serveSTUN(t *testing.T) string {
 		}
 	}()
 	return "stun://" + conn.LocalAddr().String()
+}
+
+// withReserve rewrites all names to the first of two lines.
+func withReserve() *history {
+	h := withRules(policy.Rule{Action: policy.Rewrite, Target: "online"})
+	h.Config.Targets = tree.Targets{
+		"fiber": {Static: checkedAddresses()[:1], Check: combinedCheck()}, "lte": {Static: checkedAddresses()[1:]},
+		"online": {First: []string{"fiber", "lte"}},
+	}
+	return h
 }

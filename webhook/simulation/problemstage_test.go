@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -32,6 +33,8 @@ type stage struct {
 	webhook         *replica // nil while the cluster is stopped
 	stopExternalDNS func()   // nil while external-dns is stopped
 	stopInformers   context.CancelFunc
+
+	flaps int // how often the site has moved in wait; 0: it does not
 
 	eventsMu sync.Mutex
 	events   []core.Event
@@ -116,6 +119,13 @@ func (s *stage) pauseExternalDNS() {
 // wait lets time pass, in which ipcontroller confirms the site's address.
 func (s *stage) wait(d time.Duration) {
 	before := time.Now().Truncate(wanip.Heartbeat)
+	const flapInterval = 10 * time.Second
+	for ; s.flaps > 0 && d >= flapInterval; d -= flapInterval {
+		s.flaps++
+		s.world = s.world.after(step{Move: &move{"site", []string{fmt.Sprint("93.184.217.", s.flaps%250)}}}, len(s.world.objects))
+		s.setWorld(s.world)
+		time.Sleep(flapInterval)
+	}
 	time.Sleep(d)
 	synctest.Wait()
 	if !before.Equal(time.Now().Truncate(wanip.Heartbeat)) {
@@ -158,6 +168,9 @@ func ending(kind faultKind, subject string) deed   { return taking(step{End: &fa
 func putting(o object) deed                        { return taking(step{Put: &o}) }
 func removing(name string) deed                    { return taking(step{Delete: name}) }
 func movingSite(address string) deed               { return taking(step{Move: &move{"site", []string{address}}}) }
+
+// flapping lets the site get a new address every few seconds, or ends that.
+func flapping(isOn bool) deed { return func(s *stage) { s.flaps = map[bool]int{true: 1}[isOn] } }
 
 // reloading applies an edit of the first configuration. nil reverts it.
 func reloading(edit func(*config.File)) deed {

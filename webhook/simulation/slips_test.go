@@ -15,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/share"
 )
@@ -103,7 +104,7 @@ func (r *slipRun) configuration(class string) configuration {
 		rule.Action, rule.Target = policy.Keep, ""
 	}
 	return configuration{
-		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
+		Targets: tree.Targets{"hub": {Static: []string{hubAddress}}},
 		Views: []viewSettings{
 			{Name: "internal", Server: internalServer},
 			{Name: "public", Server: publicServer, Addresses: policy.OnlyPublic(), Rules: []policy.Rule{unrelated, rule, {Action: policy.Drop}}},

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy/retention"
 	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -54,7 +55,7 @@ type adjuster struct {
 	mismatches      *ownershipMismatches
 	repeats         *repeats
 	externalDNS     *externalDNSProcess
-	addresses       *addressTracker
+	updater         *immediate.Updater
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
 	proxied         *proxiedNames
@@ -74,7 +75,7 @@ type adjustSettings struct {
 	changes  func() claim.Changes // nil if they are unknown
 	partSize int                  // how many endpoints are decided at a time
 
-	dryRun, thorough, otherSources bool
+	dryRun, thorough, otherSources, failsOver bool
 
 	log     *slog.Logger
 	metrics *Metrics
@@ -113,15 +114,18 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	outdatedHosts := a.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
-	a.addresses.noteSynchronization(claims)
+	a.updater.NoteSynchronization(claims)
 
 	a.facts.restore.begin(began)
-	known := a.facts.of(claims, snapshot)
+	input := &immediate.Input{Rules: a.rules, Facts: a.facts.withoutZones(claims), Endpoints: in.endpointsOf}
+	known := input.Facts
+	a.facts.addZones(&known, snapshot)
 	a.edits.accept(ctx, known)
 	in.add(a.rules.ListedEndpoints(known.Covers))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
 	call := a.begin(adjustInput{in: in, known: known, snapshot: snapshot}, nameCount)
+	call.input = input
 	call.fitter.yielded = a.heartbeats.Yielded(ctx, snapshot)
 	if err := call.decide(ctx, in.parts(a.partSize, withoutAddress), respond); err != nil {
 		return err

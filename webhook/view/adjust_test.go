@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -23,7 +24,7 @@ func hub() setup {
 		views: []policy.View{{Name: "public", Zones: []string{"example.org"}, TTL: time.Minute, Rules: []policy.Rule{
 			{Match: policy.Match{IngressClasses: []string{"nginx"}}, Action: policy.Rewrite, Target: "hub"},
 		}}},
-		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+		targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 	}
 }
 
@@ -214,7 +215,7 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 func TestAdjustClonesIntoViews(t *testing.T) {
 	s := twoViews()
 	s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
-	s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+	s.targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 	r := start(t, s)
 	check(t, "adjusted", lines(r.adjust(t, a("www.example.org", "10.0.0.1"))),
 		"www.example.org A 5m0s 10.0.0.1 (internal)", "www.example.org A 5m0s 203.0.113.10 (public)")

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/insync"
 	"github.com/spokedns/spokedns/webhook/view/parallel"
 )
@@ -21,6 +22,7 @@ import (
 type adjusting struct {
 	*adjuster
 	adjustInput
+	input    *immediate.Input
 	deciding policy.Parts // the rules with the facts of this Adjust
 	fitter   *fitter
 	comparer *comparer
@@ -72,7 +74,10 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 // The policies of shared names follow later, because they also depend on the records that are kept.
 func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	last := a.results.current()
-	decided := &result{siteTargets: siteTargetsOf(a.special, last.siteTargets, a.views, a.snapshot), shares: last.shares}
+	decided := &result{shares: last.shares}
+	if a.failsOver {
+		decided.followers = last.followers.After(a.input, a.special, a.isUnread())
+	}
 	if publishErr == nil && a.snapshot != nil {
 		decided.zoning = a.snapshot.Zoning
 	}
@@ -80,6 +85,17 @@ func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	a.others.addTo(ctx, a.log, decided, last)
 	a.results.set(decided)
 	a.round.end(ctx, a.log, a.metrics)
+}
+
+// isUnread returns a function that reports whether a name is in a zone that cannot be read now, or nil if there is no such zone.
+func (a *adjusting) isUnread() func(immediate.Name) bool {
+	if !a.snapshot.Zoning.HasUnused() {
+		return nil
+	}
+	return func(n immediate.Name) bool {
+		zone, isInUse := a.snapshot.Zoning.ZoneOf(a.views.ByName[n.View], n.Host)
+		return zone != "" && !isInUse
+	}
 }
 
 // noteDecisions keeps what publish and conclude need of the decisions of a part.

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/write"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -42,6 +43,7 @@ type applier struct {
 	crd             *crdRegistry
 	guard           *nameGuard
 	gate            *gate
+	updater         *immediate.Updater
 
 	log     *slog.Logger
 	metrics *Metrics
@@ -83,7 +85,7 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 	a.mismatches.forgetRequested(entries)
 	a.externalDNS.noteOwners(ctx, a.log, a.zones.Identity(), entries)
 	if a.failsOver { // a failover only changes records with the configured owner ID
-		a.decisionLog.warnOfOwner(ctx, a.log, a.registry, entries, a.results.current().siteTargets)
+		a.decisionLog.warnOfOwner(ctx, a.log, a.registry, entries, a.results.current().followers)
 	}
 
 	// If only some zones cannot be listed, the snapshot has their last known records, which are usually sufficient.
@@ -104,6 +106,7 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 	snapshot, outdated := a.guard.refreshedFor(ctx, entries, snapshot)
 	a.guard.refuseNamesOfOthers(entries, snapshot, outdated)
 	refuseWithoutOwnership(entries, a.synchronization.TakeListing(), snapshot)
+	defer a.updater.NoteApplied()
 	if err := a.gate.carryOut(ctx, entries, snapshot, write.FromPlan); err != nil {
 		return synchronization.Failed, err
 	}

@@ -164,7 +164,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		c.Claims = &fullIndex{facts: x}
 		c.Changes = x.Changes
 		c.Registry = registry
-		c.Moves = func(string) view.Moves { return view.Moves{} }
+		c.Failover = true
 	}
 	r := start(b, s)
 	owned := func(e *endpoint.Endpoint) eps { // returns e and its ownership record
@@ -186,8 +186,8 @@ func BenchmarkSynchronization(b *testing.B) {
 		r.adjust(b, decoded...)
 	}
 	readdress := func(want int) { // publishes new addresses of objects, and expects that many changes
-		if changes, err := r.Readdress(b.Context()); changes != want || err != nil {
-			b.Fatalf("%d changes (%v), want %d", changes, err, want)
+		if changes, err := r.Readdress(b.Context()); changes.Records != want || err != nil {
+			b.Fatalf("%v changes (%v), want %d", changes, err, want)
 		}
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -129,7 +130,7 @@ func TestAConfirmedNameStaysIfItsObjectReturnsBeforeExternalDNSReadsIt(t *testin
 // The edit still dangles for the names of namespace b, so the confirmation of the others stays in use.
 func TestTheConfirmationOfAnEditReleasesNoLaterMistake(t *testing.T) {
 	edit := func(c *setup) {
-		c.targets["second"] = policy.Target{Static: []string{"203.0.113.20"}}
+		c.targets["second"] = tree.Target{Static: []string{"203.0.113.20"}}
 		c.views[0].Rules[0].Match.IngressClasses = []string{"legacy"}
 		c.views[0].Rules[1] = policy.Rule{Action: policy.Rewrite, Target: "second"}
 	}
@@ -313,14 +314,14 @@ func TestNeitherAnEditNorAHoldReleasesBlockedExclusions(t *testing.T) {
 
 // After each of these edits, the public rule can publish nothing. Its names stay until they are confirmed, one namespace after the other.
 func TestAnEditAfterWhichARulePublishesNothingNeedsAConfirmation(t *testing.T) {
-	target := func(hub policy.Target) func(*setup) { return func(c *setup) { c.targets["hub"] = hub } }
+	target := func(hub tree.Target) func(*setup) { return func(c *setup) { c.targets["hub"] = hub } }
 	for name, c := range map[string]struct {
 		edit func(*setup)
 		want string
 	}{
 		"misspelled class": {func(c *setup) { c.views[0].Rules[0].Match.IngressClasses = []string{"pubilc"} }, "selects no object"},
-		"private target":   {target(policy.Target{Static: []string{"10.0.0.4"}}), `target "hub" is 10.0.0.4`},
-		"reversed NAT":     {target(policy.Target{NAT: map[string]string{hubAddress: "10.1.0.1"}}), "maps no address of its objects"},
+		"private target":   {target(tree.Target{Static: []string{"10.0.0.4"}}), `target "hub" is 10.0.0.4`},
+		"reversed NAT":     {target(tree.Target{NAT: map[string]string{hubAddress: "10.1.0.1"}}), "maps no address of its objects"},
 		"no rewrite":       {func(c *setup) { c.views[0].Rules[0].Action, c.views[0].Rules[0].Target = policy.Keep, "" }, "such as 10.1.0.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -371,7 +372,7 @@ func TestAnEditOfTheMatchDoesNotAcceptAWrongTarget(t *testing.T) {
 		for _, classes := range [][]string{{"public"}, {"public", "next"}} {
 			s.edit = func(c *setup) {
 				onlyPublicAddresses(c)
-				c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}}
+				c.targets["hub"] = tree.Target{Static: []string{"10.0.0.4"}}
 				c.views[0].Rules[0].Match.IngressClasses = classes
 			}
 			s.reload()
@@ -387,7 +388,7 @@ func onlyPublicAddresses(c *setup) { c.views[0].Addresses = policy.Addresses{"pu
 // A view that is restricted to public addresses loses its private ones. That is what the edit says, although a rule loses all its names.
 func TestRestrictingTheAddressesOfAViewNeedsNoConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		privateHub := func(c *setup) { c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}} }
+		privateHub := func(c *setup) { c.targets["hub"] = tree.Target{Static: []string{"10.0.0.4"}} }
 		s := withLimit(t, privateHub)
 		s.request(ingressesOf("a", 1)...)
 		s.edit = func(c *setup) { privateHub(c); onlyPublicAddresses(c) }
@@ -468,7 +469,7 @@ func TestAHeldNameNamesItsOwnRule(t *testing.T) {
 		s.request(slices.Concat(ingressesOf("a", 1), ingressesOf("b", 1))...)
 		s.edit = func(c *setup) {
 			withTwoRules(c)
-			c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}}
+			c.targets["hub"] = tree.Target{Static: []string{"10.0.0.4"}}
 		}
 		s.reload()
 		runSpokes(time.Minute, s)

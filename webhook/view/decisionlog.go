@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 	"github.com/spokedns/spokedns/webhook/view/write"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -92,7 +93,7 @@ func (l *decisionLog) inherit(old *decisionLog) {
 
 // Decision is the last decision about a name.
 type Decision struct {
-	contentHash uint64 // hash of the ruling and of the objects that request the name
+	contentHash uint64 // hash of addRuling and of the objects that request the name
 	*Ruling
 	Since int64 // when the decision was first made, in Unix time
 }
@@ -158,22 +159,30 @@ func (h *hash) add(texts ...string) *hash {
 	return h
 }
 
+// addRuling omits what the target and its members do: a change of these is logged once, and not for each name.
 func (h *hash) addRuling(d *policy.Decision) *hash {
 	h.add(string(d.Action), d.Target, d.Name)
 	if d.Rule == policy.Implied { // its text depends on the host and the objects
 		h.add(d.Outcome())
 	}
 	maphash.WriteComparable(&h.Hash, d.Rule)
-	if d.Detail != nil {
-		maphash.WriteComparable(&h.Hash, d.Detail.IsLagging)
-		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note, d.Detail.InNoView, d.Detail.Members)
-		h.add(d.Detail.Ignored...)
-		for _, r := range d.Detail.Refused {
-			h.add(r.Claim.Ref.String(), r.String())
-		}
-		for _, ref := range d.Detail.Dropped {
-			h.add(ref.String())
-		}
+	if d.Detail == nil {
+		return h
+	}
+	if d.Detail.IsLagging {
+		h.add("lagging")
+	}
+	failing := strings.Replace(d.Detail.Failing, d.Detail.Members, "", 1)
+	isOnlyOfTarget := d.Detail.Reason+d.Detail.Conflict+d.Detail.Chosen+failing+d.Detail.Note+d.Detail.InNoView == ""
+	if !isOnlyOfTarget {
+		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, failing, d.Detail.Note, d.Detail.InNoView)
+	}
+	h.add(d.Detail.Ignored...)
+	for _, r := range d.Detail.Refused {
+		h.add(r.Claim.Ref.String(), r.String())
+	}
+	for _, ref := range d.Detail.Dropped {
+		h.add(ref.String())
 	}
 	return h
 }
@@ -290,6 +299,9 @@ func (round *decisionRound) count(d *policy.Decision) {
 func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 	h := newHash(round.Seed)
 	rulingHash := h.addRuling(d).Sum64()
+	if d.Detail != nil && d.Detail.Members != "" {
+		rulingHash ^= maphash.Comparable(round.Seed, [2]string{d.Detail.Members, d.Detail.Failing})
+	}
 	contentHash := h.addClaims(d).Sum64() // of the ruling and the objects
 	latest := Decision{contentHash: contentHash, Ruling: round.sharedRuling(rulingHash, d), Since: round.start}
 
@@ -504,23 +516,20 @@ func countIn(kind problem.Kind, view string, count int, what string) problem.Pro
 // warnOfOwner warns if external-dns has another owner ID than the configured one, and changes names that have a site's public address. When
 // that address changes, the webhook would not update these names, because it would not know that external-dns owns them.
 func (l *decisionLog) warnOfOwner(
-	ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*write.Entry, siteNames siteTargets,
+	ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*write.Entry, followers *immediate.Followers,
 ) {
-	i := slices.IndexFunc(entries, func(x *write.Entry) bool {
-		if x.Owner == "" || x.View == nil {
-			return false
+	owner, names := "", map[immediate.Name]bool{}
+	for _, x := range entries {
+		if x.Owner != "" && x.View != nil && r.IsOtherOwner(x.Owner) {
+			owner, names[immediate.Name{View: x.View.Name, Host: x.Unit}] = x.Owner, true
 		}
-		return r.IsOtherOwner(x.Owner) && siteNames[hostKey{x.View.Name, x.Unit}] != ""
-	})
-	if i < 0 {
-		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.warnedOwner == entries[i].Owner {
+	if owner == "" || owner == l.warnedOwner || followers.Where(func(n immediate.Name) bool { return names[n] }).IsEmpty() {
 		return
 	}
-	l.warnedOwner = entries[i].Owner
+	l.warnedOwner = owner
 	log.WarnContext(ctx, "externalDNS.txtOwnerID differs from external-dns's --txt-owner-id. "+
 		"Set externalDNS.txtOwnerID to the value in owner, and do not change external-dns's flag. "+
 		"Until then, a changed site address is published only at external-dns's next synchronization", "owner", l.warnedOwner)

@@ -24,6 +24,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -328,7 +329,7 @@ func drawSetup(t *rapid.T) setup {
 		return r
 	}), 0, 3)
 	s := setup{
-		targets: map[string]policy.Target{
+		targets: tree.Targets{
 			"hub":  {Static: []string{"203.0.113.10", "2001:db8::10"}},
 			"name": {Static: []string{"hub.example.net"}},
 		},

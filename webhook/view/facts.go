@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -45,11 +46,27 @@ func (f *factSource) interruption() string {
 	return f.config.Interrupted()
 }
 
+// targets returns the state of the targets, or nil.
+func (f *factSource) targets() *tree.Tree {
+	if f.config.Targets == nil {
+		return nil
+	}
+	return f.config.Targets()
+}
+
 // of returns what the rules need to know about the objects and the zones. snapshot is nil before the zones are first listed.
 func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
+	facts := f.withoutZones(claims)
+	if snapshot != nil {
+		f.addZones(&facts, snapshot)
+	}
+	return facts
+}
+
+func (f *factSource) withoutZones(claims claim.Facts) policy.Facts {
 	c := f.config
 	facts := policy.Facts{
-		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
+		Claims: claims, Targets: f.targets(), Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
 		ConfirmedEdit: f.confirmed.hasEdit, Local: f.views.IsLocal, Interrupted: f.interruption(),
 		Owners: f.tenures.get(), Now: time.Now(), DeleteAfter: c.DeleteAfter, AssumesAges: c.AssumesAges,
 	}
@@ -66,9 +83,6 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 		facts.IngressClasses = c.IngressClasses()
 	}
 	facts.Dangling = f.edits.find(facts)
-	if snapshot != nil {
-		f.addZones(&facts, snapshot)
-	}
 	return facts
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,41 +19,30 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 // wan has the changing IPv4 and IPv6 addresses of a site.
-type wan struct{ v4, v6 []string } // the last address is current, or "" if unknown; an empty list means unmanaged
-
-func latest(addrs []string) string { return addrs[len(addrs)-1] }
-
-func (w *wan) site(string) policy.Site {
-	read := func(addrs []string) policy.Reading {
-		switch {
-		case len(addrs) == 0:
-			return policy.Reading{Absent: true}
-		case latest(addrs) == "":
-			return policy.Reading{Why: "stale"}
-		}
-		return policy.Reading{Addr: netip.MustParseAddr(latest(addrs))}
-	}
-	return policy.Site{V4: read(w.v4), V6: read(w.v6)}
+type wan struct {
+	v4, v6 []string // the last address is current, or "" if unknown; an empty list means unmanaged
+	last   *tree.Tree
 }
 
-func (w *wan) moves(string) view.Moves {
-	move := func(addrs []string) (m view.Move) {
-		if len(addrs) == 0 || latest(addrs) == "" {
-			return view.Move{}
+// targets implements view.Config.Targets for the target "site".
+func (w *wan) targets() *tree.Tree {
+	r := tree.Reading{Former: slices.Concat(w.v4, w.v6)}
+	for i, addrs := range [][]string{w.v4, w.v6} {
+		if len(addrs) > 0 && addrs[len(addrs)-1] == "" {
+			r.Families[i].IsUnknown, r.Why = true, "stale"
+		} else if len(addrs) > 0 {
+			r.Families[i].Addresses = addrs[len(addrs)-1:]
 		}
-		m.To = netip.MustParseAddr(latest(addrs))
-		for _, a := range addrs {
-			if a != "" {
-				m.From = append(m.From, netip.MustParseAddr(a))
-			}
-		}
-		return m
 	}
-	return view.Moves{V4: move(w.v4), V6: move(w.v6)}
+	w.last = treetest.Reading(tree.Targets{"site": {WANIP: &tree.WANIP{Name: "wan"}}}, r, w.last)
+	return w.last
 }
 
 // atSite returns a setup that publishes the site's address for all names except those below internal.example.org.
@@ -64,9 +52,9 @@ func atSite(w *wan) setup {
 		{Match: policy.Match{Hosts: []string{"*.internal.example.org"}}, Action: policy.Keep},
 		{Action: policy.Rewrite, Target: "site"},
 	}
-	s.targets = map[string]policy.Target{"site": {WANIP: &policy.WANIP{Name: "wan"}}}
+	s.targets = tree.Targets{"site": {WANIP: &tree.WANIP{Name: "wan"}}}
 	s.change = func(c *view.Config) {
-		c.Site, c.Moves = w.site, w.moves
+		c.Targets, c.Failover = w.targets, true
 		c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	}
 	return s
@@ -103,11 +91,9 @@ func (r *rig) plan(t testing.TB, sources ...*endpoint.Endpoint) (c plan.Changes)
 	return c
 }
 
-func alwaysAllow() bool { return true }
-
-func (r *rig) failOver(t testing.TB) view.Moved {
+func (r *rig) failOver(t testing.TB) immediate.Moved {
 	t.Helper()
-	moved, err := r.FailOver(t.Context(), alwaysAllow)
+	moved, err := r.FailOver(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,12 +118,12 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 	r := start(t, atSite(w))
 	sources := []*endpoint.Endpoint{a("www.example.org", "10.0.0.1"), a("db.internal.example.org", "8.8.8.8")}
 	r.synchronizeAs(t, "hub", sources...)
-	if moved := r.failOver(t); moved != (view.Moved{}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{}) {
 		t.Errorf("without a new address, %+v", moved)
 	}
 
 	w.v4 = append(w.v4, "9.9.9.9")
-	if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the one record", moved)
 	}
 	check(t, "after the IPv4 address changed", r.addresses(t),
@@ -147,7 +133,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew)+len(c.Delete) > 0 {
 		t.Errorf("the next synchronization plans changes: %+v", c)
 	}
-	if moved := r.failOver(t); moved != (view.Moved{}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{}) {
 		t.Errorf("the second time, %+v", moved)
 	}
 	if got := r.counter(t, "spokedns_failovers_total", "result", "success"); got != 1 {
@@ -173,7 +159,7 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 	r.adjust(t, a("old.example.org", "10.0.0.1"), a("new.example.org", "10.0.0.1"),
 		a("hand.example.org", "10.0.0.1"), a("two.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
-	if moved := r.failOver(t); moved != (view.Moved{Records: 2}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{Records: 2}) {
 		t.Errorf("moved %+v, want two", moved)
 	}
 	check(t, "published records", r.addresses(t),
@@ -192,7 +178,7 @@ func TestFailoverKeepsForeignRecords(t *testing.T) {
 		a("nobodys.example.org", "8.8.8.8"),
 	}})
 	w.v4 = append(w.v4, "9.9.9.9")
-	if moved := r.failOver(t); moved != (view.Moved{Records: 1, Left: 2}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{Records: 1, Left: 2}) {
 		t.Errorf("moved %+v, want one, and two left", moved)
 	}
 	check(t, "published records", r.addresses(t),
@@ -202,6 +188,18 @@ func TestFailoverKeepsForeignRecords(t *testing.T) {
 	}
 	if !strings.Contains(r.log.String(), "externalDNS.txtOwnerID differs") {
 		t.Error("no warning about the other owner ID")
+	}
+
+	// The report ends with its cause.
+	r.apply(t, plan.Changes{Delete: []*endpoint.Endpoint{a("nobodys.example.org", "8.8.8.8")}})
+	sources := []*endpoint.Endpoint{a("nobodys.example.org", "10.0.0.1"), a("ours.example.org", "10.0.0.1"), a("theirs.example.org", "10.0.0.1")}
+	for _, left := range []int{1, 0} {
+		r.adjust(t, sources[:2+left]...)
+		r.failOver(t)
+		isReported := strings.Contains(fmt.Sprint(r.Notes()), "former address")
+		if got := r.counter(t, "spokedns_failover_records_left"); int(got) != left || isReported != (left > 0) {
+			t.Errorf("%v records are counted as left, want %d; the notes are %q", got, left, r.Notes())
+		}
 	}
 }
 
@@ -234,11 +232,11 @@ func TestHeldNamesMoveWhenTheSiteIsBack(t *testing.T) {
 	r.synchronizeAs(t, "hub", www)
 	w.v4, w.v6 = append(w.v4, ""), append(w.v6, "")
 	r.synchronizeAs(t, "hub", www)
-	if moved := r.failOver(t); moved != (view.Moved{}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{}) {
 		t.Errorf("moved %+v while no address is known", moved)
 	}
 	w.v4 = append(w.v4, "9.9.9.9")
-	if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the IPv4 record", moved)
 	}
 	check(t, "published records", r.addresses(t), "www.example.org A 9.9.9.9", "www.example.org AAAA 2620:fe::1")
@@ -252,39 +250,58 @@ func TestNoFailoverBeforeTheFirstAdjust(t *testing.T) {
 	s := atSite(w)
 	s.wrap = func(backend.Backend) backend.Backend { return first.backends[0] }
 	again := start(t, s) // after a restart
-	if moved := again.failOver(t); moved != (view.Moved{}) {
+	if moved := again.failOver(t); moved != (immediate.Moved{}) {
 		t.Errorf("moved %+v before anything was decided", moved)
 	}
 	again.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	check(t, "after a synchronization", again.addresses(t), "www.example.org A 9.9.9.9")
 	w.v4 = append(w.v4, "9.9.9.10")
-	if moved := again.failOver(t); moved != (view.Moved{Records: 1}) {
+	if moved := again.failOver(t); moved != (immediate.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the records that external-dns owns", moved)
 	}
 }
 
-func TestFailoverOfAFlappingSiteIsPostponed(t *testing.T) {
-	w := &wan{v4: []string{"8.8.8.8"}}
-	r := start(t, atSite(w))
-	r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
-	asked := 0
-	refuse := func() bool {
-		asked++
-		return false
-	}
+func TestTheLimitIsForEachTargetAndPostponedChangesAreMade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		addresses := map[string]string{"site": "8.8.8.0", "other": "9.9.9.0"}
+		s := atSite(&wan{})
+		s.targets["other"] = tree.Target{WANIP: &tree.WANIP{Name: "other"}}
+		s.views[0].Rules[0] = policy.Rule{Match: policy.Match{Hosts: []string{"other.example.org"}}, Action: policy.Rewrite, Target: "other"}
+		var last *tree.Tree
+		change := s.change
+		s.change = func(c *view.Config) {
+			change(c)
+			read := func(target string) tree.Reading {
+				return tree.Reading{Value: tree.ValueOf([]string{addresses[target]})}
+			}
+			c.Targets = func() *tree.Tree {
+				last = tree.New(s.targets, tree.Input{Read: read}, last)
+				return last
+			}
+		}
+		r := start(t, s)
+		r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"), a("other.example.org", "10.0.0.1"))
+		for i, want := range []immediate.Moved{{Records: 1}, {Records: 1}, {Records: 1}, {Put: true}, {Put: true}} {
+			addresses["site"] = fmt.Sprint("8.8.8.", i+1)
+			if moved := r.failOver(t); moved != want {
+				t.Errorf("change %d: got %+v, want %+v", i+1, moved, want)
+			}
+		}
+		addresses["other"] = "9.9.9.1"
+		r.failOver(t)
+		check(t, "within the minute", r.addresses(t), "other.example.org A 9.9.9.1", "www.example.org A 8.8.8.3")
+		if got := r.counter(t, "spokedns_failovers_total", "result", "put_off"); got != 2 || !strings.Contains(fmt.Sprint(r.Notes()), "often") {
+			t.Errorf("%v were counted as postponed, want 2; the notes are %q", got, r.Notes())
+		}
 
-	if moved, err := r.FailOver(t.Context(), refuse); err != nil || moved != (view.Moved{}) || asked > 0 {
-		t.Errorf("with nothing to move: %+v, %v, asked %d times", moved, err, asked)
-	}
-	w.v4 = append(w.v4, "9.9.9.9")
-	moved, err := r.FailOver(t.Context(), refuse)
-	if err != nil || moved != (view.Moved{Records: 1, Put: true}) {
-		t.Errorf("got %+v, %v; want it postponed", moved, err)
-	}
-	check(t, "published records", r.addresses(t), "www.example.org A 8.8.8.8")
-	if got := r.counter(t, "spokedns_failovers_total", "result", "put_off"); got != 1 {
-		t.Errorf("%v were counted as postponed, want 1", got)
-	}
+		time.Sleep(time.Minute)
+		r.failOver(t)
+		check(t, "after a minute", r.addresses(t), "other.example.org A 9.9.9.1", "www.example.org A 8.8.8.5")
+		time.Sleep(time.Minute)
+		if notes := fmt.Sprint(r.Notes()); strings.Contains(notes, "often") {
+			t.Errorf("the notes are still %s", notes)
+		}
+	})
 }
 
 // refusing is a backend that cannot apply.
@@ -303,7 +320,7 @@ func TestAFailedFailoverIsReported(t *testing.T) {
 	r := start(t, s)
 	r.adjust(t, a("www.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
-	moved, err := r.FailOver(t.Context(), alwaysAllow)
+	moved, err := r.FailOver(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "failover: 0 of 1 changes made") || moved.Records != 1 {
 		t.Errorf("got %+v, %v", moved, err)
 	}
@@ -326,7 +343,7 @@ func TestADryRunMovesNothing(t *testing.T) {
 	r := start(t, s)
 	r.adjust(t, a("www.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
-	if moved := r.failOver(t); moved != (view.Moved{}) {
+	if moved := r.failOver(t); moved != (immediate.Moved{}) {
 		t.Errorf("a dry run moved %+v", moved)
 	}
 	check(t, "published records", r.addresses(t), "www.example.org A 8.8.8.8")
@@ -429,21 +446,21 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		down.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		if _, err := r.FailOver(ctx, alwaysAllow); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
+		if _, err := r.FailOver(ctx); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
 			t.Errorf("got %v, want one of two records to be updated", err)
 		}
 
 		// Completed changes are not repeated.
 		ctx, cancel = context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		if _, err := r.FailOver(ctx, alwaysAllow); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
+		if _, err := r.FailOver(ctx); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
 			t.Errorf("got %v, want only the failed change to be retried", err)
 		}
 
 		down.Store(false)
 		check(t, "published records", r.addresses(t),
 			"other.internal.example.org A 10.0.0.2", "www.example.org A 8.8.8.8", "www.example.org A 9.9.9.9")
-		if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
+		if moved := r.failOver(t); moved != (immediate.Moved{Records: 1}) {
 			t.Errorf("moved %+v once the service is back, want the remaining record", moved)
 		}
 	})
@@ -475,7 +492,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	r.records(t)
 	r.adjust(t, www())
 	w.v4 = append(w.v4, "203.0.113.2")
-	if moved, err := r.FailOver(t.Context(), alwaysAllow); err == nil {
+	if moved, err := r.FailOver(t.Context()); err == nil {
 		t.Errorf("got %+v while the server is down, want an error that causes a retry", moved)
 	}
 

@@ -23,6 +23,8 @@ type Health struct {
 	HasSynchronized bool   `json:"hasSynchronized"`
 	Lease           string `json:"lease,omitempty"`   // NAMESPACE/NAME of the Lease with the state; this package leaves it empty
 	Cluster         string `json:"cluster,omitempty"` // the owner ID, unless it is the default; this package leaves it empty
+	// Delayed are the targets that work again, and may still wait for their return. This package leaves it empty.
+	Delayed []string `json:"delayed,omitempty"`
 }
 
 // Call is a call of external-dns, with the status of the response.

@@ -23,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -484,7 +485,7 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hub := func(s *setup) {
 			s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
-			s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+			s.targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 		}
 
 		dns := withDefaultDelays(t, hub)

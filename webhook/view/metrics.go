@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -124,12 +125,12 @@ func (m *Metrics) API(view, backendName string) apicall.Observer {
 	}
 }
 
-func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
-	m.recordsNotMoved.WithLabelValues().Set(float64(moved.Left))
-	switch {
-	case moved.Put: // the failover was postponed
+func (m *Metrics) failedOver(moved immediate.Moved, left int, took time.Duration, err error) {
+	m.recordsNotMoved.WithLabelValues().Set(float64(left))
+	if moved.Put {
 		m.failovers.WithLabelValues("put_off").Inc()
-		return
+	}
+	switch {
 	case err != nil:
 		m.failovers.WithLabelValues("error").Inc()
 	case moved.Records == 0:

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -61,8 +62,8 @@ func TestStatesOfNames(t *testing.T) {
 			{Match: policy.Match{IngressClasses: []string{"site"}}, Action: policy.Rewrite, Target: "site"},
 			{Name: "everything", Action: policy.Rewrite, Target: "hub"},
 		}}},
-		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &policy.WANIP{Name: "x"}}},
-		change:  func(c *view.Config) { c.Site = site.site },
+		targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &tree.WANIP{Name: "wan"}}},
+		change:  func(c *view.Config) { c.Targets = site.targets },
 	}
 	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})

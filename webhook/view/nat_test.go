@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -16,7 +17,7 @@ func behindNAT(source, destination string) setup {
 	s := one()
 	s.views[0].Addresses = policy.Addresses{"public"}
 	s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
-	s.targets = map[string]policy.Target{"hub": {NAT: map[string]string{source: destination}}}
+	s.targets = tree.Targets{"hub": {NAT: map[string]string{source: destination}}}
 	return s
 }
 

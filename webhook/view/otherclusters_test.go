@@ -181,7 +181,7 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 				internal.Backend = &outdated{Backend: internal.Backend, listed: s.list("internal")}
 				// Readdress only runs if these two are set.
 				c.Changes = func() claim.Changes { return changes }
-				c.Moves = func(string) view.Moves { return view.Moves{} }
+				c.Failover = true
 			}
 			s.reload()
 			runSpokes(time.Minute, s)

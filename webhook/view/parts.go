@@ -5,8 +5,12 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/view/clusters"
+	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/write"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // parts do the work of a Provider. The state that they share is in its other fields. They are built again when it takes over the lasting
@@ -19,8 +23,7 @@ type parts struct {
 	applier  *applier
 
 	// These change records between its requests.
-	failover    *failover
-	readdresser *readdresser
+	immediate   *immediate.Provider
 	sharedNames *clusters.SharedNames
 	heartbeats  *clusters.Heartbeats
 
@@ -98,16 +101,16 @@ func (p *Provider) connectRequests() {
 		adjustSettings: adjustSettings{
 			views: views, rules: c.Policy, registry: c.Registry, rails: c.rails(), index: c.Claims, changes: c.Changes,
 			partSize: partSizeFor(views), dryRun: c.DryRun, thorough: c.Thorough, otherSources: c.OtherSources, manages: c.manages(),
-			log: c.Log, metrics: c.Metrics,
+			failsOver: c.Failover, log: c.Log, metrics: c.Metrics,
 		},
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
-		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
+		repeats: &p.repeats, externalDNS: &p.externalDNS, updater: &p.updater, deletions: p.deletions, obstacles: &p.obstacles,
 		heartbeats: p.heartbeats, proxied: &p.proxied,
 		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{
-		rules: c.Policy, registry: c.Registry, pairing: c.Pairing, failsOver: c.Moves != nil, renewZones: c.RenewZones,
+		rules: c.Policy, registry: c.Registry, pairing: c.Pairing, failsOver: c.Failover, renewZones: c.RenewZones, updater: &p.updater,
 		zones: p.zones, synchronization: &p.synchronization, results: p.results, mismatches: &p.mismatches,
 		externalDNS: &p.externalDNS, decisionLog: &p.decisionLog, crd: p.crd, guard: guard, gate: p.gate, log: c.Log, metrics: c.Metrics,
 	}
@@ -116,14 +119,17 @@ func (p *Provider) connectRequests() {
 // connectBackground builds the parts that change records without external-dns.
 func (p *Provider) connectBackground() {
 	c := &p.config
-	p.failover = &failover{zones: p.zones, results: p.results, gate: p.gate, rules: c.Policy, moves: c.Moves, dryRun: c.DryRun}
-	p.readdresser = &readdresser{
-		zones: p.zones, gate: p.gate, rules: c.Policy, facts: p.facts, addresses: &p.addresses, deletions: p.deletions,
-		claims: c.Claims, changes: c.Changes, failsOver: c.Moves != nil,
+	p.immediate = &immediate.Provider{
+		Zones: p.zones, Rules: c.Policy, Gate: p.gate.carryOut, Facts: p.facts.withoutZones, AddZones: p.facts.addZones, Targets: p.facts.targets,
+		Followers:      func() *immediate.Followers { return p.results.current().followers },
+		SynchronizedAt: func() time.Time { return p.synchronization.CompleteListing(time.Now()) },
+		// A DNS service that decides in which form it stores a record is only asked in an Adjust.
+		IsPredictable: func(v *zones.View, k backend.Key) bool {
+			return !hasAdjuster(v) && p.deletions.IsRequested(deletion.KeyOf(v, k))
+		},
 	}
-	watched := &standIn{rules: c.Policy, facts: p.facts, sharing: p.adjuster.sharing, addresses: &p.addresses}
 	p.sharedNames = &clusters.SharedNames{
-		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: p.monitors, Objects: p.retainer, StandIn: watched.PoliciesIn,
+		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: p.monitors, Objects: p.retainer, StandIn: p.standIn,
 		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
 	}
 }

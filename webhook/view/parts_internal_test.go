@@ -1,10 +1,7 @@
 package view
 
 import (
-	"context"
 	"errors"
-	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/write"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -42,16 +40,6 @@ func rrsetOf(text string) backend.RRset {
 
 const ownedBy = " TXT heritage=external-dns,external-dns/owner="
 
-// carried is a carrier that only stores the changes.
-type carried []string
-
-func (c *carried) carryOut(_ context.Context, entries []*write.Entry, _ *zones.Snapshot, _ write.Origin) error {
-	for _, x := range entries {
-		*c = append(*c, x.Unit+" "+x.New.Values[0])
-	}
-	return nil
-}
-
 func publicRules(t *testing.T) *policy.Policy {
 	t.Helper()
 	rules, err := policy.New(policy.Config{Views: []policy.View{{Name: "public", Zones: []string{zonestest.Zone}}}})
@@ -61,36 +49,22 @@ func publicRules(t *testing.T) *policy.Policy {
 	return rules
 }
 
-func TestFailoverOnlyMovesOurNamesOfTheTarget(t *testing.T) {
-	var got carried
-	f := &failover{
-		zones: listerWith(t, "ours A 192.0.2.1", "a-ours"+ownedBy+"me", "theirs A 192.0.2.1", "a-theirs"+ownedBy+"other",
-			"direct A 192.0.2.1", "a-direct"+ownedBy+"me"),
-		results: newResults(&Config{}), gate: &got, rules: publicRules(t),
-		moves: func(string) Moves {
-			return Moves{V4: Move{From: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, To: netip.MustParseAddr("192.0.2.2")}}
-		},
-	}
-	f.results.set(&result{siteTargets: siteTargets{{"public", "ours.example.org"}: "hub", {"public", "theirs.example.org"}: "hub"}})
-	moved, err := f.run(t.Context(), func() bool { return true })
-	if err != nil || moved != (Moved{Records: 1, Left: 1}) || !slices.Equal(got, carried{"ours.example.org 192.0.2.2"}) {
-		t.Errorf("got %+v, the error %v, and the changes %q", moved, err, got)
-	}
-}
-
 func TestALateResultReachesTheNextConfigurationUntilThatHasItsOwn(t *testing.T) {
-	config := &Config{Views: []View{{Name: "public"}}, Policy: publicRules(t)}
-	www := hostKey{"public", "www.example.org"}
+	config := &Config{Views: []View{{Name: "public"}}, Policy: publicRules(t), Failover: true}
 	old, next := newResults(config), newResults(config)
-	old.passTo(next)
-	old.set(&result{siteTargets: siteTargets{www: "late"}})
-	if got := next.current().siteTargets[www]; got != "late" {
-		t.Errorf("got the target %q, want that of the former configuration", got)
+	following := func(host string) *result {
+		return &result{followers: new(immediate.Followers).After(nil, []policy.Decision{{View: "public", Host: host, Follows: "hub"}}, nil)}
 	}
-	next.set(&result{siteTargets: siteTargets{www: "own"}})
-	old.set(&result{siteTargets: siteTargets{www: "later"}})
-	if got := next.current().siteTargets[www]; got != "own" {
-		t.Errorf("got the target %q, want that of the current configuration", got)
+	follows := func(host string) bool {
+		return !next.current().followers.Where(func(n immediate.Name) bool { return n.Host == host }).IsEmpty()
+	}
+	old.passTo(next)
+	if old.set(following("late")); !follows("late") {
+		t.Error("the result of the former configuration is missing")
+	}
+	next.set(following("own"))
+	if old.set(following("later")); !follows("own") || follows("later") {
+		t.Error("the result of the current configuration was replaced")
 	}
 }
 

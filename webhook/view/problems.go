@@ -24,9 +24,8 @@ func (p *Provider) Problems() []problem.Problem {
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		all = append(all, problem.Problem{Kind: problem.DomainFilterOutdated, Message: outdated})
 	}
-	synchronizedAt := p.synchronization.CompleteListing(time.Now())
 	return problem.Sorted(slices.Concat(
-		all, p.deletions.Problems(), p.config.Metrics.throttling.problems(), p.repeats.problems(), p.failover.problems(synchronizedAt),
+		all, p.deletions.Problems(), p.config.Metrics.throttling.problems(), p.repeats.problems(), p.failoverProblems(),
 		p.monitors.Problems(time.Now()), ownerIDProblems(p.zones.Identity()), p.heartbeatMemory.Problems(),
 		p.results.current().contestedProblems(), p.retainer.leftOverProblems(), zonelessProblems(p.zones),
 		silentOwnerProblems(p.zones.Last()), p.edits.problems(), p.mismatches.currentProblems(), p.decisionLog.problems(),

@@ -24,7 +24,7 @@ func (p *Provider) Settled() bool { return p.synchronization.IsSettled(p.zones.L
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
 func dependsOnMoreThanObjects(d policy.Decision) bool {
-	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || d.Behind != nil || d.Unreported
+	return d.Action == policy.Hold || d.Follows != "" || d.Share != nil || d.Behind != nil || d.Unreported
 }
 
 // allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -48,7 +49,7 @@ func TestSettled(t *testing.T) {
 	} {
 		s := one()
 		s.views[0].Rules = []policy.Rule{c.rule}
-		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &policy.WANIP{Namespace: "a"}}}
+		s.targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &tree.WANIP{Namespace: "a"}}}
 		s.change = func(c *view.Config) {
 			c.DeleteAfter = time.Hour
 			c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -33,7 +34,7 @@ func withReaddressingSetup(t *testing.T, s setup) *instance {
 // enableReaddressing sets the two sources without which Readdress does nothing. Only objects change their addresses, targets never do.
 func (in *instance) enableReaddressing(c *view.Config) {
 	c.Changes = in.index.Changes
-	c.Moves = func(string) view.Moves { return view.Moves{} }
+	c.Failover = true
 }
 
 // readdress lets the webhook publish new addresses without external-dns, and returns the number of changes.
@@ -43,7 +44,7 @@ func (in *instance) readdress(t *testing.T) int {
 	if err != nil {
 		t.Error(err)
 	}
-	return n
+	return n.Records
 }
 
 // An Ingress has the address 203.0.113.1, and changes. Only a plain change of the address is published without external-dns.
@@ -170,6 +171,24 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 		}
 		if writes < burst || writes > burst+minutes {
 			t.Errorf("%d writes in ten minutes, want 3 at once and one a minute at most", writes)
+		}
+	})
+}
+
+func TestAPostponedAddressIsPublishedWithoutExternalDNS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := withReaddressing(t)
+		for i := range 6 {
+			in.updateObjects([]object{in.ingress("www", "www.example.org", fmt.Sprint("203.0.113.", i))})
+			if in.readdress(t); i == 0 {
+				in.synchronize(t)
+			}
+		}
+		for _, want := range []string{"203.0.113.3", "203.0.113.5"} {
+			if in.readdress(t); in.answers(t, "www.example.org") != want {
+				t.Errorf("the answer is %q, want %s", in.answers(t, "www.example.org"), want)
+			}
+			time.Sleep(time.Minute)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view/clusters"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/history"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/share"
 )
 
@@ -19,7 +20,7 @@ type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
 	crdMemory   crdMemory
-	addresses   addressTracker
+	updater     immediate.Updater
 	history     *history.History
 	monitors    *share.HeartbeatMonitors
 
@@ -48,7 +49,6 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 // succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
 	p.connect(old.lasting)
-	p.config.Metrics.recordsNotMoved.Reset() // the new configuration may have the right owner ID
 	p.externalDNS.isUnpaired.Store(false)
 	views, formerViews := &p.zones.Views, old.zones.Views.Names
 	hasNewService := func(view string) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -254,7 +255,7 @@ func TestTheIdentityOfRecordsChangesWithThemAndDoesNotKeepThem(t *testing.T) {
 func TestANameThatOnlyOneViewHasDeletedIsNotSaidToBeExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := twoViewsWith(policy.Names{})
-		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
+		s.targets = tree.Targets{"hub": {Static: []string{"203.0.113.10"}}}
 		s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
 		dns := withOldShop(t, s)
 		internal := &flaky{Backend: dns.zones["internal"]}

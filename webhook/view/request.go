@@ -140,6 +140,15 @@ func (r *request) byHost(hosts []string) map[string][]*reported {
 	return found
 }
 
+// endpointsOf implements immediate.Input.Endpoints.
+func (r *request) endpointsOf(hosts []string) (endpoints []*endpoint.Endpoint) {
+	byHost := r.byHost(hosts)
+	for _, host := range hosts {
+		endpoints = append(endpoints, endpointsOf(byHost[host])...)
+	}
+	return endpoints
+}
+
 func endpointsOf(all []*reported) (endpoints []*endpoint.Endpoint) {
 	for _, x := range all {
 		e := &reusedEndpoint{objectLabel: endpoint.Labels{}}

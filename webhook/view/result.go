@@ -7,14 +7,15 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/share"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.
 type result struct {
-	siteTargets siteTargets    // the target that each name follows in a failover
-	shares      policiesByView // how each name is shared with other clusters
+	followers *immediate.Followers // nil if failover is turned off
+	shares    policiesByView       // how each name is shared with other clusters
 	// unpublished are the host names that external-dns requests and that are not published, if no watched object names them.
 	unpublished map[string]bool
 	contested   map[hostKey]contest
@@ -77,23 +78,21 @@ func (s *results) passTo(next *results) {
 // afterReload returns the part of a result that applies until the first synchronization with a new configuration. Until then, the existing
 // records still come from this result, so they must continue to follow their targets and the health of their clusters.
 func (r *result) afterReload(before, after *Config) *result {
-	next := &result{siteTargets: siteTargets{}, shares: policiesByView{}, inherited: true}
+	next := &result{shares: policiesByView{}, inherited: true}
+	isKept := map[string]bool{}
 	for _, v := range after.Views {
 		hasOtherService := before.Places[v.Name] != after.Places[v.Name]
 		if hasOtherService || before.Registry.Owner() != after.Registry.Owner() {
 			continue // the result is about records that the view no longer manages
 		}
-		for host, target := range r.siteTargets {
-			if host.view == v.Name {
-				next.siteTargets[host] = target
-			}
-		}
+		isKept[v.Name] = after.Failover
 		// The former policies may require ready endpoints, so they only remain while the webhook can still check that.
 		stopsCheckingReadiness := before.Ready != nil && after.Ready == nil
 		if after.Policy.Shares() && !stopsCheckingReadiness {
 			next.shares[v.Name] = r.shares[v.Name]
 		}
 	}
+	next.followers = r.followers.Where(func(n immediate.Name) bool { return isKept[n.View] })
 	return next
 }
 

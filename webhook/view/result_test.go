@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -25,10 +25,9 @@ func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 		reloadsDuringAdjust := atSite(w)
 		reloadsDuringAdjust.change = func(c *view.Config) {
 			atSite(w).change(c)
-			site := c.Site // each Adjust calls it, so it serves as a hook
-			c.Site = func(target string) policy.Site {
+			c.Targets = func() *tree.Tree { // each Adjust calls it, so it serves as a hook
 				reload()
-				return site(target)
+				return w.targets()
 			}
 		}
 		dns.configure(t, reloadsDuringAdjust)

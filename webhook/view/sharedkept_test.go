@@ -10,6 +10,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -20,12 +22,12 @@ type clusterPair struct {
 	*testing.T
 	blue, green     *instance
 	inBlue, inGreen []object
-	gateway         policy.ObjectAddresses // of the target "gateway"
+	gateway         tree.Reading // of the target "gateway"
 }
 
 func newClusterPair(t *testing.T, names int, ruleInBlue policy.Rule) *clusterPair {
 	all := sharingClusters(t, "blue", "green")
-	p := &clusterPair{T: t, blue: &all[0], green: &all[1], gateway: policy.ObjectAddresses{Values: []string{atBlue}}}
+	p := &clusterPair{T: t, blue: &all[0], green: &all[1], gateway: tree.Reading{Value: tree.ValueOf([]string{atBlue})}}
 	p.setRule(p.blue, ruleInBlue)
 	p.setRule(p.green, keepRule())
 	for i := range names {
@@ -46,12 +48,12 @@ func (p *clusterPair) setRule(in *instance, rule policy.Rule) {
 		rule.Share = &policy.Share{Mode: policy.ShareAll}
 	}
 	s.views[0].Rules = []policy.Rule{rule}
-	s.targets = map[string]policy.Target{
-		"firewall": {Static: []string{atBlue}}, "gateway": {Service: &policy.Object{Namespace: "edge", Name: "gateway"}},
+	s.targets = tree.Targets{
+		"firewall": {Static: []string{atBlue}}, "gateway": {Service: &tree.Object{Namespace: "edge", Name: "gateway"}},
 	}
 	s.change = func(c *view.Config) {
 		c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
-		c.Addresses = func(string) policy.ObjectAddresses { return p.gateway }
+		c.Targets = func() *tree.Tree { return treetest.Reading(s.targets, p.gateway, nil) }
 	}
 	in.configure(p.T, s)
 }
@@ -88,7 +90,7 @@ func TestAKeptAddressGivesWayToAnotherCluster(t *testing.T) {
 		"the object is deleted":       {keepRule(), func(p *clusterPair) { p.blue.setObjects(nil) }, atGreen},
 		"no Gateway accepts it":       {keepRule(), func(p *clusterPair) { p.blue.setObjects(notAccepted(p.inBlue)) }, atGreen},
 		"the target's object is gone": {toGateway, func(p *clusterPair) { p.gateway.IsGone = true }, atGreen},
-		"that object is unreadable":   {toGateway, func(p *clusterPair) { p.gateway.Problem = "forbidden" }, atBoth},
+		"that object is unreadable":   {toGateway, func(p *clusterPair) { p.gateway.Why = "forbidden" }, atBoth},
 		"all objects are unreadable": {keepRule(), func(p *clusterPair) {
 			p.blue.setObjects(nil)
 			p.blue.index.Watch("ingress", kindIsUnread, "forbidden")

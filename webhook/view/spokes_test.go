@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -65,7 +66,7 @@ func (s *spoke) reload() {
 		views: []policy.View{
 			{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}},
 		},
-		targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
+		targets: tree.Targets{"hub": {Static: []string{hubAddress}}},
 		names:   s.names,
 		change: func(c *view.Config) {
 			c.Heartbeat, c.Version = s.heartbeat, "1.2.3"

@@ -8,6 +8,8 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
+
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 // Switch passes calls to a Provider that can be replaced while calls are running. The zero value has no Provider yet: all
@@ -128,15 +130,15 @@ func (s *Switch) UpdateWithoutLeader(ctx context.Context) error {
 }
 
 // FailOver calls FailOver of the Provider that serves now.
-func (s *Switch) FailOver(ctx context.Context, allow func() bool) (Moved, error) {
-	moved, err := call(s, func(p *Provider) (Moved, error) { return p.FailOver(ctx, allow) })
+func (s *Switch) FailOver(ctx context.Context) (immediate.Moved, error) {
+	moved, err := call(s, func(p *Provider) (immediate.Moved, error) { return p.FailOver(ctx) })
 	return moved, ignoreStarting(err)
 }
 
 // Readdress calls Readdress of the Provider that serves now.
-func (s *Switch) Readdress(ctx context.Context) (int, error) {
-	n, err := call(s, func(p *Provider) (int, error) { return p.Readdress(ctx) })
-	return n, ignoreStarting(err)
+func (s *Switch) Readdress(ctx context.Context) (immediate.Moved, error) {
+	moved, err := call(s, func(p *Provider) (immediate.Moved, error) { return p.Readdress(ctx) })
+	return moved, ignoreStarting(err)
 }
 
 // ignoreStarting returns nil for errStarting, for calls that have nothing to do without a Provider.

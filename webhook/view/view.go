@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
@@ -60,14 +61,11 @@ type Config struct {
 	OtherSources bool
 	// NamespaceLabels returns the labels of a namespace; see policy.Facts.
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
-	// Site returns the site's public addresses for a target of kind wanIP. It is nil if they are unknown.
-	Site func(target string) policy.Site
-	// Addresses returns the addresses of a target that follows an object; see policy.Facts.
-	Addresses func(target string) policy.ObjectAddresses
-	// Moves returns the changes of a site's addresses, for FailOver.
-	Moves func(target string) Moves
-	// Check returns the health of a target's address, and Ready that of an object's endpoints; see policy.Facts.
-	Check func(target, address string, ttl time.Duration) (health.State, error)
+	// Targets returns policy.Facts.Targets. It is nil if only their settings are known.
+	Targets func() *tree.Tree
+	// Failover turns on FailOver and Readdress.
+	Failover bool
+	// Ready returns the health of an object's endpoints; see policy.Facts.
 	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
 	// ReadyUnknown returns why Ready has no information, and the consequences. It is nil if Ready always has information.
 	ReadyUnknown func() string

@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
@@ -56,7 +57,7 @@ func (b *safeBuffer) String() string {
 type setup struct {
 	filters policy.Filters
 	views   []policy.View
-	targets map[string]policy.Target
+	targets tree.Targets
 	names   policy.Names
 	limits  backend.Limits
 	wrap    func(backend.Backend) backend.Backend

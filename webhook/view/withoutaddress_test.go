@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -34,7 +35,7 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 				}},
 				{Name: "inside", Zones: []string{"example.org"}},
 			},
-			targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+			targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 			change:  func(c *view.Config) { c.KeepAddresses = time.Hour },
 		}
 		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
@@ -61,7 +62,7 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
 
-		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.20"}}}
+		s.targets = tree.Targets{"hub": {Static: []string{"203.0.113.20"}}}
 		dns.configure(t, s)
 		hub = strings.Replace(hub, ".10", ".20", 1)
 		expect("when the hub moves", inside, hub)
@@ -89,7 +90,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 				}},
 				{Name: "inside", Zones: []string{"example.org"}},
 			},
-			targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+			targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 			filters: policy.Filters{LabelFilter: "!private"},
 			change:  func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = 30*time.Second, time.Hour },
 		}
@@ -160,7 +161,7 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 			})},
 			{Name: "inside", Zones: []string{"example.org"}},
 		},
-		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+		targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 	}
 	rules, err := policy.New(policy.Config{Views: s.views, Targets: s.targets, Names: names})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 )
 
@@ -31,7 +32,7 @@ func TestListedHostIsPublishedWithoutObject(t *testing.T) {
 							}},
 							{Name: "inside", Zones: []string{"example.org"}},
 						},
-						targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+						targets: tree.Targets{"hub": {Static: []string{"203.0.113.10"}}},
 						names:   names,
 					})
 				}

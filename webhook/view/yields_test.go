@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -57,7 +57,7 @@ func (e *exercise) changeLeader() {
 }
 
 func (e *exercise) editTarget() {
-	e.copied.edit = func(s *setup) { s.targets["other"] = policy.Target{Static: []string{"203.0.113.99"}} }
+	e.copied.edit = func(s *setup) { s.targets["other"] = tree.Target{Static: []string{"203.0.113.99"}} }
 	e.copied.reload()
 }
 

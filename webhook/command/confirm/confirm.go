@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -28,6 +29,7 @@ const about = `Confirm deletions and changes that look like a mistake to the run
 
     spokedns confirm
     spokedns confirm --from-namespace=previews
+    spokedns confirm --target=fiber
 
 The webhook keeps the records if very many names would be deleted at once, if an
 edited rule or filter seems to be wrong, or if another cluster with the same owner
@@ -39,6 +41,7 @@ spokedns explain, and also needs permission to get and update its Lease.`
 // command contains the flags of the command.
 type command struct {
 	FromNamespace *string       `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
+	Target        *string       `env:"-" placeholder:"NAME" help:"Instead of confirming names, end the return delay of this target, which works again."`
 	Yes           bool          `short:"y" env:"-" help:"Do not ask."`
 	Output        string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json. With json, the names are only listed."`
 	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait for external-dns's next synchronization, and then until the webhook has released the names."`
@@ -69,7 +72,14 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return fmt.Errorf("--timeout: %s: must be more than 0s", c.Timeout)
 	}
 
+	if c.Target != nil && (c.FromNamespace != nil || c.Output == "json") {
+		return errors.New("--target: cannot be combined with --from-namespace or --output=json, which are for names")
+	}
+
 	c.Locate(ctx, version)
+	if c.Target != nil {
+		return c.endDelay(ctx, *c.Target, stdout)
+	}
 	listed, err := c.listCurrent(ctx, stderr)
 	switch {
 	case err != nil && !errors.Is(err, errBehind):
@@ -101,6 +111,32 @@ func (c *command) confirm(ctx context.Context, listed listing, stdin io.Reader, 
 		return errors.New("nothing was confirmed")
 	}
 	return c.release(ctx, store, listed, stdout)
+}
+
+// endDelay ends the return delay of a target, and waits until the webhook has done so.
+func (c *command) endDelay(ctx context.Context, target string, stdout io.Writer) error {
+	listed, err := c.list(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(listed.Delayed, target) {
+		return fmt.Errorf("--target: %q: must be a target that works again and waits for its return. These do: %s",
+			target, cmp.Or(strings.Join(listed.Delayed, ", "), "none"))
+	}
+	store, err := c.openLease(ctx, listed.Lease)
+	if err == nil {
+		err = store.describe(store.Release(ctx, store.user, target))
+	}
+	if err != nil {
+		return err
+	}
+	for deadline := time.Now().Add(c.Timeout); time.Now().Before(deadline) && sleep.For(ctx, pollInterval) == nil; {
+		if listed, err = c.list(ctx); err == nil && !slices.Contains(listed.Delayed, target) { // the leader may change, so errors are retried
+			fmt.Fprintf(stdout, "Target %s no longer waits.\n", target)
+			return nil
+		}
+	}
+	return errors.Join(err, fmt.Errorf("the request is in Lease %s, but target %s still waits. Run `spokedns doctor`", store.name, target))
 }
 
 // reportNothing says that no name is listed. A misspelled namespace must not look as if no confirmation were needed.

@@ -11,7 +11,6 @@ import (
 type Group struct {
 	Failures int // failed checks in a row until an address is down
 
-	startedAt   time.Time
 	lastAnswers map[family]time.Time // the time of the last response in each family
 	members     map[netip.Addr]*member
 }
@@ -40,9 +39,9 @@ func (g *Group) failing(m *member) error {
 }
 
 // Record stores the results of a check; nil means that the address has responded. It reports whether the state of an address has changed,
-// or the error that State returns.
+// or its Result.Err.
 func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed bool) {
-	g.start(now)
+	g.start()
 	for addr, err := range answers {
 		if err == nil {
 			g.lastAnswers[familyOf(addr)] = now
@@ -60,7 +59,7 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed bool) {
 	const checkPassed, checkFailed = true, false
 	m := g.member(addr)
-	wasFailing := g.failing(m) != nil
+	wasFailing, missedEnough := g.failing(m) != nil, m.missedChecks+1 == g.Failures
 	m.err, m.passes = err, err == nil
 	if err == nil {
 		m.answered = true
@@ -78,7 +77,7 @@ func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed 
 		}
 	}
 	beginsFailing := !wasFailing && g.failing(m) != nil
-	return changed || beginsFailing
+	return changed || beginsFailing || missedEnough
 }
 
 // member returns the state of an address, and adds it if it is new.
@@ -89,23 +88,21 @@ func (g *Group) member(addr netip.Addr) *member {
 	return g.members[addr]
 }
 
-func (g *Group) start(now time.Time) {
+func (g *Group) start() {
 	if g.members == nil {
-		g.startedAt = now
 		g.lastAnswers = map[family]time.Time{}
 		g.members = map[netip.Addr]*member{}
 	}
 }
 
 // Reconfigured returns the group for a changed configuration of the target, with the state of the remaining addresses. If the check itself
-// has changed, an address that is down stays down until it passes. Other addresses become Unknown, because the new check may be wrong.
+// has changed, an address that is out only returns after a pass and its delay. No other can fail before a pass: the check may be wrong.
 func (g *Group) Reconfigured(addresses []netip.Addr, failures int, sameCheck bool) Group {
 	if g.members == nil {
 		return Group{Failures: failures}
 	}
 	next := Group{
 		Failures:    failures,
-		startedAt:   g.startedAt,
 		lastAnswers: maps.Clone(g.lastAnswers),
 		members:     map[netip.Addr]*member{},
 	}
@@ -116,48 +113,55 @@ func (g *Group) Reconfigured(addresses []netip.Addr, failures int, sameCheck boo
 			continue
 		case sameCheck:
 			next.members[addr] = new(*m)
-		case m.state == Down:
+		default:
 			next.members[addr] = &member{Tracker: m.Tracker}
 		}
 	}
 	return next
 }
 
-// State returns the health of an address, and the error of its last checks. An address that has never responded is Unknown, because the
-// check may be wrong.
-func (g *Group) State(addr netip.Addr, ttl time.Duration) (State, error) {
-	m := g.members[addr]
-	if m == nil {
-		return Unknown, nil
-	}
-	asOf := g.lastAnswers[familyOf(addr)] // nothing is known about the time since then, so it does not count towards a recovery
-	state := m.State(asOf, g.startedAt, ttl)
-	if state == Unknown && m.answered { // checked too briefly to be Up, but preferable to a failing address
-		state = Recovering
-	}
-	return state, g.failing(m)
+// Result is the health of an address at one time. The zero value is that of an address that has not been checked.
+type Result struct {
+	Last    State // Up if it has passed its last check, and Down if it has missed enough of them, whatever the others do
+	Err     error // why it does not respond; nil if it does, or has not missed enough checks yet
+	MayWait bool  // it works again, and has not done so for long
+
+	tracker Tracker
+	asOf    time.Time // nothing is known about the time since then, so it does not count towards a recovery
 }
 
-// Responds returns Up if an address has passed its last check, and Down if it has missed enough of them, whatever the others do.
-func (g *Group) Responds(addr netip.Addr) (State, error) {
-	switch m := g.members[addr]; {
-	case m != nil && m.passes:
-		return Up, nil
-	case m != nil && m.missedChecks >= g.Failures:
-		return Down, m.err
-	}
-	return Unknown, nil
+// State returns whether the address belongs into an answer beside the others of its target, if resolvers cache that for ttl. An address
+// that has never responded is Unknown, because the check may be wrong.
+func (r Result) State(ttl time.Duration) State { return r.tracker.State(r.asOf, time.Time{}, ttl) }
+
+// Equals reports whether both have the same effect.
+func (r Result) Equals(o Result) bool {
+	return r.Last == o.Last && (r.Err == nil) == (o.Err == nil) && r.MayWait == o.MayWait && r.State(0) == o.State(0)
 }
 
-// NeverAnswered returns the addresses that have never responded, with their errors.
-func (g *Group) NeverAnswered() map[netip.Addr]error {
-	unanswered := map[netip.Addr]error{}
+// Results returns the Result of each address.
+func (g *Group) Results() map[string]Result {
+	all := make(map[string]Result, len(g.members))
 	for addr, m := range g.members {
-		if !m.answered && m.err != nil {
-			unanswered[addr] = m.err
+		r := Result{Err: g.failing(m), asOf: g.lastAnswers[familyOf(addr)]}
+		if m.answered || m.state == Down {
+			r.tracker = m.Tracker
 		}
+		if m.passes {
+			r.Last, r.MayWait = Up, m.falls > 0 && (r.asOf.Sub(m.since) < forgetAfter || r.State(0) == Recovering)
+		} else if m.missedChecks >= g.Failures {
+			r.Last = Down
+		}
+		all[addr.String()] = r
 	}
-	return unanswered
+	return all
+}
+
+// Release calls Tracker.Release for each address.
+func (g *Group) Release(at time.Time) {
+	for _, m := range g.members {
+		m.Release(at)
+	}
 }
 
 // Trackers returns the state of the addresses that have responded, to store it for the next start.
@@ -174,7 +178,7 @@ func (g *Group) Trackers() map[netip.Addr]Tracker {
 // Resume restores the state that was stored before a restart, or by another replica, and adds this process's results to it. A restored
 // address counts as having responded, so it is not Unknown even if all its checks in this process have failed.
 func (g *Group) Resume(trackers map[netip.Addr]Tracker, now time.Time) {
-	g.start(now)
+	g.start()
 	for addr, tracker := range trackers {
 		if tracker.since.After(now) { // the clock was wrong
 			tracker.since = now

@@ -27,10 +27,10 @@ func TestResumeAfterFirstChecks(t *testing.T) {
 	after := health.Group{Failures: 1}
 	after.Record(map[netip.Addr]error{one: down, two: down}, now)
 	after.Resume(before.Trackers(), now.Add(time.Second))
-	if state, _ := after.State(two, ttl); state != health.Down {
+	if state := after.Results()[two.String()].State(ttl); state != health.Down {
 		t.Errorf("an address that was down before the restart, and fails since, is %v, want %v", state, health.Down)
 	}
-	if state, _ := after.State(one, ttl); state == health.Down {
+	if state := after.Results()[one.String()].State(ttl); state == health.Down {
 		t.Error("an address is down although it has only failed together with all others")
 	}
 

@@ -87,6 +87,13 @@ func (t *Tracker) Record(up bool, now time.Time) bool {
 	return true
 }
 
+// Release ends the delay of something that was healthy again at a time, and forgets its failures.
+func (t *Tracker) Release(at time.Time) {
+	if t.state == Up && !at.Before(t.since) {
+		t.falls = 0
+	}
+}
+
 // State returns the health, given that resolvers cache answers for ttl (0 means DefaultTTL). startedAt is when the checks began. For one
 // TTL after that, the state is Unknown instead of Up, because there may have been a failure just before.
 func (t *Tracker) State(now, startedAt time.Time, ttl time.Duration) State {
@@ -128,8 +135,10 @@ func Choose(all, published []string, stateOf func(string) State) []string {
 			return true
 		case Down:
 			return false
+		case Recovering:
+			return isPublished(address)
 		}
-		return isFirstAnswer || isPublished(address) // the other states change nothing in an existing answer
+		return isFirstAnswer || isPublished(address) // an unknown state changes nothing in an existing answer
 	}
 	if inUse := addressesWhere(all, isInUse); len(inUse) > 0 {
 		return inUse

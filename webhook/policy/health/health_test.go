@@ -51,8 +51,7 @@ func TestGroupWithRandomResults(t *testing.T) {
 			}
 
 			state := func(address string) health.State {
-				s, _ := group.State(netip.MustParseAddr(address), ttl)
-				return s
+				return group.Results()[address].State(ttl)
 			}
 
 			next := health.Choose(all, published, state)
@@ -140,8 +139,8 @@ func TestAddressFamiliesAreIndependent(t *testing.T) {
 	group.Record(map[netip.Addr]error{v4: nil, v6: nil}, now)
 	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Second))
 	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Hour))
-	if state, why := group.State(v6, ttl); state == health.Down || !errors.Is(why, errNoAnswer) {
-		t.Errorf("the IPv6 address is %v (%v), want that it is not down", state, why)
+	if r := group.Results()[v6.String()]; r.State(ttl) == health.Down || !errors.Is(r.Err, errNoAnswer) {
+		t.Errorf("the IPv6 address is %v (%v), want that it is not down", r.State(ttl), r.Err)
 	}
 }
 
@@ -155,8 +154,7 @@ func TestRespondingAddressReplacesFailedOne(t *testing.T) {
 	group.Record(map[netip.Addr]error{one: nil, other: nil, unanswered: errNoAnswer}, now)
 	group.Record(map[netip.Addr]error{one: errNoAnswer, other: nil, unanswered: errNoAnswer}, now.Add(time.Second))
 	stateOf := func(address string) health.State {
-		state, _ := group.State(netip.MustParseAddr(address), ttl)
-		return state
+		return group.Results()[address].State(ttl)
 	}
 	all := []string{one.String(), other.String(), unanswered.String()}
 	published := []string{one.String()}

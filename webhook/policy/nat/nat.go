@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -48,6 +49,15 @@ func (t *Table) Map(value string) (mapped string, ok bool) {
 func (t *Table) HasDestination(value string) bool {
 	addr, _ := netip.ParseAddr(value) // no prefix contains the zero Addr
 	return slices.ContainsFunc(t.mappings, func(m mapping) bool { return m.destination.Contains(addr) })
+}
+
+// Destinations returns the addresses and ranges to which the table maps.
+func (t *Table) Destinations() (all []string) {
+	for _, m := range t.mappings {
+		all = append(all, strings.TrimSuffix(m.destination.String(), "/"+strconv.Itoa(m.destination.Addr().BitLen())))
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // HasFamily reports whether the table has a mapping for IPv4, or otherwise for IPv6.

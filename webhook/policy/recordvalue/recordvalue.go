@@ -1,4 +1,4 @@
-// Package recordvalue knows which values of a DNSEndpoint external-dns skips.
+// Package recordvalue parses the values of targets, and knows which values of a DNSEndpoint external-dns skips.
 package recordvalue
 
 import (

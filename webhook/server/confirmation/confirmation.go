@@ -50,6 +50,8 @@ type Confirmation struct {
 
 	Grounds map[string][]string `json:"grounds,omitempty"` // for each of Hosts, separated by spaces
 	SeenAt  time.Time           `json:"seenAt,omitzero"`
+
+	Target string `json:"target,omitempty"` // instead of names: the target whose return delay ends
 }
 
 // Names returns the confirmed names, sorted by view.
@@ -93,7 +95,16 @@ func NewStore(leases coordinationclient.LeaseInterface, name string) *Store {
 
 // Add confirms names on behalf of a user.
 func (s *Store) Add(ctx context.Context, by string, names []Name) error {
-	added := Confirmation{By: by, At: time.Now().UTC()}.with(names)
+	return s.add(ctx, Confirmation{By: by}.with(names))
+}
+
+// Release ends the return delay of a target on behalf of a user.
+func (s *Store) Release(ctx context.Context, by, target string) error {
+	return s.add(ctx, Confirmation{By: by, Target: target})
+}
+
+func (s *Store) add(ctx context.Context, added Confirmation) error {
+	added.At = time.Now().UTC()
 	return s.lease.Edit(ctx, func(text string) string { return encode(append(decode(text), added)) })
 }
 
@@ -116,7 +127,7 @@ func (s *Store) Settle(ctx context.Context, read []Confirmation, open []Name) er
 				c = c.with(slices.DeleteFunc(c.Names(), func(n Name) bool { return !isOpen[n] }))
 				c.Taken = true
 			}
-			if len(c.Hosts) > 0 {
+			if len(c.Hosts) > 0 || c.Target != "" && !c.Taken {
 				remaining = append(remaining, c)
 			}
 		}

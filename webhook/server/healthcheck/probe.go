@@ -14,7 +14,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // maxTimeout is the longest timeout of a check.
@@ -27,7 +27,7 @@ type probe func(ctx context.Context, addr netip.Addr) error
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 // newProbe returns the probe for a check in the configuration, which must be valid.
-func newProbe(c policy.Check, dial Dial) (probe, error) {
+func newProbe(c tree.Check, dial Dial) (probe, error) {
 	if c.TCP != 0 {
 		return func(ctx context.Context, addr netip.Addr) error {
 			conn, err := dial(ctx, "tcp", netip.AddrPortFrom(addr, uint16(c.TCP)).String())

@@ -2,7 +2,6 @@ package healthcheck_test
 
 import (
 	"encoding/json"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -16,14 +15,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 )
 
 const (
 	anyPort  = 0
-	ipv4     = true            // selects the family in Targets.Choose
 	shortTTL = time.Nanosecond // with this TTL, an address that responds is up without a delay
 )
 
@@ -64,6 +62,16 @@ func waitUntil(t *testing.T, description string, condition func() bool) {
 	}
 }
 
+func healthOf(targets *healthcheck.Targets, address string, ttl time.Duration) (health.State, error) {
+	r := targets.Results("hub").ByAddress[address]
+	return r.State(ttl), r.Err
+}
+
+func choose(targets *healthcheck.Targets, name string, all, published []string) []string {
+	results := targets.Results(name).ByAddress
+	return health.Choose(all, published, func(address string) health.State { return results[address].State(shortTTL) })
+}
+
 func TestFailingAddress(t *testing.T) {
 	one := listen(t, "127.0.0.2", anyPort)
 	port := netip.MustParseAddrPort(one.Addr().String()).Port()
@@ -71,20 +79,20 @@ func TestFailingAddress(t *testing.T) {
 	reserve(t, "127.0.0.4", port, one)
 
 	changes := make(chan struct{}, 100)
-	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() { changes <- struct{}{} })
-	hub := policy.Target{
+	targets := healthcheck.New(func() { changes <- struct{}{} })
+	hub := tree.Target{
 		Static: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"},
-		Check:  &policy.Check{TCP: int(port), Every: 50 * time.Millisecond, Failures: 2},
+		Check:  &tree.Check{TCP: int(port), Every: 50 * time.Millisecond, Failures: 2},
 	}
-	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub, "other": {Static: []string{"127.0.0.2"}}}); err != nil {
+	if err := targets.Use(t.Context(), tree.Targets{"hub": hub, "other": {Static: []string{"127.0.0.2"}}}); err != nil {
 		t.Fatal(err)
 	}
-	if !targets.Has("hub") || targets.Has("other") {
-		t.Error("want Has to be true only for the target with a health check")
+	if targets.Results("hub").Settings == "" || targets.Results("other").Settings != "" {
+		t.Error("want results only for the target with a health check")
 	}
 
 	state := func(address string) health.State {
-		s, _ := targets.Health("hub", address, shortTTL)
+		s, _ := healthOf(targets, address, shortTTL)
 		return s
 	}
 	waitUntil(t, "both addresses are up", func() bool { return state("127.0.0.2") == health.Up && state("127.0.0.3") == health.Up })
@@ -94,11 +102,8 @@ func TestFailingAddress(t *testing.T) {
 	if len(changes) == 0 {
 		t.Error("the change is not reported")
 	}
-	if got := targets.Choose("hub", ipv4, hub.Static, shortTTL); !slices.Equal(got, []string{"127.0.0.2", "127.0.0.4"}) {
+	if got := choose(targets, "hub", hub.Static, hub.Static); !slices.Equal(got, []string{"127.0.0.2", "127.0.0.4"}) {
 		t.Errorf("got %v, want all but the failed address; one that has never responded is kept", got)
-	}
-	if got := targets.Choose("hub", ipv4, []string{"127.0.0.2", "127.0.0.9"}, shortTTL); got != nil {
-		t.Errorf("%v replace an address that does not belong to the target", got)
 	}
 
 	registry := prometheus.NewRegistry()
@@ -115,16 +120,16 @@ spokedns_target_address_up{address="127.0.0.4",target="hub"} 0
 
 	listen(t, "127.0.0.3", port)
 	waitUntil(t, "the address is up again", func() bool { return state("127.0.0.3") == health.Up })
-	if err := targets.Use(t.Context(), nil); err != nil || targets.Has("hub") {
+	if err := targets.Use(t.Context(), nil); err != nil || targets.Results("hub").Settings != "" {
 		t.Errorf("the removed target is still checked: %v", err)
 	}
 }
 
 func TestRepeatedAddressHasOneMetric(t *testing.T) {
 	port := netip.MustParseAddrPort(listen(t, "127.0.0.2", anyPort).Addr().String()).Port()
-	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
-	hub := policy.Target{Static: []string{"127.0.0.2", "127.0.0.2"}, Check: &policy.Check{TCP: int(port), Every: time.Second, Failures: 2}}
-	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
+	targets := healthcheck.New(func() {})
+	hub := tree.Target{Static: []string{"127.0.0.2", "127.0.0.2"}, Check: &tree.Check{TCP: int(port), Every: time.Second, Failures: 2}}
+	if err := targets.Use(t.Context(), tree.Targets{"hub": hub}); err != nil {
 		t.Fatal(err)
 	}
 	registry := prometheus.NewRegistry()
@@ -157,21 +162,21 @@ func TestHTTPS(t *testing.T) {
 	defer other.Close()
 	reserve(t, "127.0.0.4", portNumber, server.Listener)
 
-	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
-	err := targets.Use(t.Context(), map[string]policy.Target{"hub": {
+	targets := healthcheck.New(func() {})
+	err := targets.Use(t.Context(), tree.Targets{"hub": {
 		Static: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"},
-		Check:  &policy.Check{HTTPS: "www.example.org:" + port + "/healthz?token=hush", Every: 50 * time.Millisecond, Failures: 1},
+		Check:  &tree.Check{HTTPS: "www.example.org:" + port + "/healthz?token=hush", Every: 50 * time.Millisecond, Failures: 1},
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	up := func() bool {
-		s, _ := targets.Health("hub", "127.0.0.2", shortTTL)
+		s, _ := healthOf(targets, "127.0.0.2", shortTTL)
 		return s == health.Up
 	}
 	waitUntil(t, "the address is up", up)
-	if _, why := targets.Health("hub", "127.0.0.4", shortTTL); why == nil || strings.Contains(why.Error(), "hush") {
+	if _, why := healthOf(targets, "127.0.0.4", shortTTL); why == nil || strings.Contains(why.Error(), "hush") {
 		t.Errorf("the error of a closed port is %v, want one without the token", why)
 	}
 
@@ -182,7 +187,7 @@ func TestHTTPS(t *testing.T) {
 	code = http.StatusServiceUnavailable
 	mu.Unlock()
 	waitUntil(t, "the status 503 is reported", func() bool {
-		_, why := targets.Health("hub", "127.0.0.2", shortTTL)
+		_, why := healthOf(targets, "127.0.0.2", shortTTL)
 		return why != nil && strings.Contains(why.Error(), "503")
 	})
 	if !up() {
@@ -192,17 +197,17 @@ func TestHTTPS(t *testing.T) {
 
 // The configuration changes while all addresses of a target are down. Their state is kept, so an added address that responds replaces them.
 func TestStateIsKeptAfterReload(t *testing.T) {
-	for name, change := range map[string]func(*policy.Target) (target string){
-		"another address": func(hub *policy.Target) string {
+	for name, change := range map[string]func(*tree.Target) (target string){
+		"another address": func(hub *tree.Target) string {
 			hub.Static = append(hub.Static, "127.0.0.4")
 			return "hub"
 		},
-		"another address, slower": func(hub *policy.Target) string {
+		"another address, slower": func(hub *tree.Target) string {
 			hub.Static = append(hub.Static, "127.0.0.4")
 			hub.Check.Failures = 3
 			return "hub"
 		},
-		"another name": func(hub *policy.Target) string {
+		"another name": func(hub *tree.Target) string {
 			hub.Static = append(hub.Static, "127.0.0.4")
 			return "gateway"
 		},
@@ -213,24 +218,25 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			two := listen(t, "127.0.0.3", port)
 			// Both addresses must fail between two checks, which is when this function runs. Otherwise the later one remains alone.
 			var targets *healthcheck.Targets
-			targets = healthcheck.New(slog.New(slog.DiscardHandler), func() {
+			targets = healthcheck.New(func() {
 				if haveBothResponded := len(targets.State()["hub"]) == 2; haveBothResponded {
 					one.Close()
 					two.Close()
 				}
 			})
-			hub := policy.Target{
+			hub := tree.Target{
 				Static: []string{"127.0.0.2", "127.0.0.3"},
-				Check:  &policy.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 2},
+				Check:  &tree.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 2},
 			}
-			if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
+			if err := targets.Use(t.Context(), tree.Targets{"hub": hub}); err != nil {
 				t.Fatal(err)
 			}
 			both := slices.Clone(hub.Static)
 			waitUntil(t, "the failure is reported", func() bool {
-				return len(targets.Notes()) == 1 && strings.Contains(targets.Notes()[0], "no address responds")
+				results := targets.Results("hub").ByAddress
+				return results[both[0]].Err != nil && results[both[1]].Err != nil
 			})
-			if got := targets.Choose("hub", ipv4, both, shortTTL); !slices.Equal(got, both) {
+			if got := choose(targets, "hub", both, both); !slices.Equal(got, both) {
 				t.Errorf("got %v, want %v, because all addresses fail", got, both)
 			}
 
@@ -238,11 +244,11 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			check := *hub.Check
 			hub.Check = &check
 			target := change(&hub)
-			if err := targets.Use(t.Context(), map[string]policy.Target{target: hub}); err != nil {
+			if err := targets.Use(t.Context(), tree.Targets{target: hub}); err != nil {
 				t.Fatal(err)
 			}
 			waitUntil(t, "the added address replaces the others", func() bool {
-				return slices.Equal(targets.Choose(target, ipv4, both, shortTTL), []string{"127.0.0.4"})
+				return slices.Equal(choose(targets, target, hub.Static, both), []string{"127.0.0.4"})
 			})
 		})
 	}
@@ -253,9 +259,9 @@ func TestStateIsKeptAfterRestart(t *testing.T) {
 	one := listen(t, "127.0.0.2", anyPort)
 	port := netip.MustParseAddrPort(one.Addr().String()).Port()
 	release := reserve(t, "127.0.0.3", port, one)
-	hub := policy.Target{
+	hub := tree.Target{
 		Static: []string{"127.0.0.2", "127.0.0.3"},
-		Check:  &policy.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 1},
+		Check:  &tree.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 1},
 	}
 	var before healthcheck.State
 	text := `{"hub":{"127.0.0.2":{"up":true,"since":"2026-01-01T00:00:00Z"},` +
@@ -264,18 +270,18 @@ func TestStateIsKeptAfterRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
-	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
+	targets := healthcheck.New(func() {})
+	if err := targets.Use(t.Context(), tree.Targets{"hub": hub}); err != nil {
 		t.Fatal(err)
 	}
 	waitUntil(t, "the address has failed", func() bool {
-		_, why := targets.Health("hub", "127.0.0.3", 0)
+		_, why := healthOf(targets, "127.0.0.3", 0)
 		return why != nil
 	})
 
 	targets.Resume(before)
 	state := func() health.State {
-		s, _ := targets.Health("hub", "127.0.0.3", time.Minute)
+		s, _ := healthOf(targets, "127.0.0.3", time.Minute)
 		return s
 	}
 	if got := state(); got != health.Down {

@@ -2,22 +2,19 @@ package healthcheck
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net"
 	"net/netip"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/health"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/stored"
 )
 
@@ -26,7 +23,6 @@ import (
 type Targets struct {
 	Dial Dial // opens the connections of checks; it may be replaced before the first Use
 
-	log      *slog.Logger
 	onChange func() // called when the health of an address has changed
 	up       *prometheus.Desc
 
@@ -40,20 +36,18 @@ type State map[string]map[netip.Addr]health.Tracker
 
 // checkedTarget is a target with a health check.
 type checkedTarget struct {
-	policy.Target
+	tree.Target
 	settings  string // identifies what the check tests
 	addresses []netip.Addr
 	probe     probe
 	group     health.Group
-	warned    map[netip.Addr]bool // addresses with a log entry that they have never responded
 	stop      context.CancelFunc
 }
 
 // New returns Targets that checks nothing yet.
-func New(log *slog.Logger, onChange func()) *Targets {
+func New(onChange func()) *Targets {
 	return &Targets{
 		Dial:     new(net.Dialer).DialContext,
-		log:      log,
 		onChange: onChange,
 		byName:   map[string]*checkedTarget{},
 		up: prometheus.NewDesc("spokedns_target_address_up",
@@ -62,7 +56,7 @@ func New(log *slog.Logger, onChange func()) *Targets {
 }
 
 // Use checks the targets of a configuration until ctx ends or Use is called again.
-func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) error {
+func (t *Targets) Use(ctx context.Context, targets tree.Targets) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	added := map[string]*checkedTarget{}
@@ -92,14 +86,14 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 		var targetCtx context.Context
 		targetCtx, target.stop = context.WithCancel(ctx)
 		t.byName[name] = target
-		go t.run(targetCtx, name, target)
+		go t.run(targetCtx, target)
 	}
 	return nil
 }
 
 // newTarget returns a target whose checks do not run yet. The caller must hold mu.
-func (t *Targets) newTarget(name string, settings policy.Target) (*checkedTarget, error) {
-	target := &checkedTarget{Target: settings, warned: map[netip.Addr]bool{}}
+func (t *Targets) newTarget(name string, settings tree.Target) (*checkedTarget, error) {
+	target := &checkedTarget{Target: settings}
 	target.settings = stored.Fingerprint(settings.Check.TCP, settings.Check.HTTPS)
 	var err error
 	if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
@@ -147,14 +141,23 @@ func (t *Targets) newGroup(name string, target *checkedTarget) health.Group {
 	return previous.group.Reconfigured(target.addresses, target.Check.Failures, previous.settings == target.settings)
 }
 
-// Settings implements combine.Checks.
-func (t *Targets) Settings(name string) string {
+// Results implements tree.Input.Checks.
+func (t *Targets) Results(name string) tree.CheckResults {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if target := t.byName[name]; target != nil {
-		return target.settings
+		return tree.CheckResults{Settings: target.settings, ByAddress: target.group.Results()}
 	}
-	return ""
+	return tree.CheckResults{}
+}
+
+// Release ends the delay of the addresses of a target that had passed their check again at a time.
+func (t *Targets) Release(name string, at time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if target := t.byName[name]; target != nil {
+		target.group.Release(at)
+	}
 }
 
 // State returns the current state.
@@ -180,32 +183,8 @@ func (t *Targets) Resume(before State) {
 	}
 }
 
-// Notes returns a message for each target with addresses that fail their check.
-func (t *Targets) Notes() (notes []string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(t.byName)) {
-		target := t.byName[name]
-		var failing []string
-		for _, addr := range target.addresses {
-			if why := target.whyFailing(addr); why != nil {
-				failing = append(failing, fmt.Sprintf("%s (%v)", addr, why))
-			}
-		}
-		if len(failing) == 0 {
-			continue
-		}
-		note := fmt.Sprintf("the health check of target %s fails for %s", name, strings.Join(failing, ", "))
-		if len(failing) == len(target.addresses) {
-			note += ": no address responds, so names use another member of first or all, or else keep their addresses"
-		}
-		notes = append(notes, note)
-	}
-	return notes
-}
-
 // run checks the addresses of a target until ctx ends.
-func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
+func (t *Targets) run(ctx context.Context, target *checkedTarget) {
 	tick := time.NewTicker(target.Check.Every)
 	defer tick.Stop()
 	for {
@@ -216,13 +195,6 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 
 		t.mu.Lock()
 		changed := target.group.Record(answers, time.Now())
-		for addr, err := range target.group.NeverAnswered() {
-			if !target.warned[addr] {
-				target.warned[addr] = true
-				t.log.WarnContext(ctx, "health check has never succeeded, so its result changes no record. "+
-					"Check the target's check and the network path", "target", name, "address", addr, "error", err)
-			}
-		}
 		t.mu.Unlock()
 
 		if changed {
@@ -234,13 +206,6 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 		case <-tick.C:
 		}
 	}
-}
-
-// whyFailing returns why an address fails its check, or nil. The caller must hold Targets.mu.
-func (c *checkedTarget) whyFailing(addr netip.Addr) error {
-	const anyTTL = 0 // the error does not depend on it
-	_, why := c.group.State(addr, anyTTL)
-	return why
 }
 
 // checkAll checks all addresses concurrently.
@@ -262,59 +227,6 @@ func (c *checkedTarget) checkAll(ctx context.Context) map[netip.Addr]error {
 	return answers
 }
 
-// Has reports whether a target is being checked.
-func (t *Targets) Has(name string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.byName[name] != nil
-}
-
-// Health implements Check of policy.Facts.
-func (t *Targets) Health(name, address string, ttl time.Duration) (health.State, error) {
-	addr, err := netip.ParseAddr(address)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.byName[name] == nil || err != nil {
-		return health.Unknown, errors.New("not checked")
-	}
-	return t.byName[name].group.State(addr, ttl)
-}
-
-// Responds implements combine.Checks.
-func (t *Targets) Responds(name, address string) (health.State, error) {
-	addr, err := netip.ParseAddr(address)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.byName[name] == nil || err != nil {
-		return health.Unknown, errors.New("not checked")
-	}
-	return t.byName[name].group.Responds(addr)
-}
-
-// Choose returns the target's addresses of one family that should replace the existing addresses of an RRset. It returns nil if an existing
-// address does not belong to the target.
-func (t *Targets) Choose(name string, v4 bool, existing []string, ttl time.Duration) []string {
-	t.mu.Lock()
-	var all []string
-	if target := t.byName[name]; target != nil {
-		for _, addr := range target.addresses {
-			if addr.Is4() == v4 {
-				all = append(all, addr.String())
-			}
-		}
-	}
-	t.mu.Unlock()
-
-	if slices.ContainsFunc(existing, func(s string) bool { return !slices.Contains(all, s) }) {
-		return nil
-	}
-	slices.Sort(all)
-	return health.Choose(slices.Compact(all), existing, func(address string) health.State {
-		state, _ := t.Health(name, address, ttl)
-		return state
-	})
-}
-
 // Describe implements prometheus.Collector.
 func (t *Targets) Describe(to chan<- *prometheus.Desc) { to <- t.up }
 
@@ -323,9 +235,10 @@ func (t *Targets) Collect(to chan<- prometheus.Metric) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(t.byName)) {
+		results := t.byName[name].group.Results()
 		for _, addr := range t.byName[name].addresses {
 			up := 1.0
-			if t.byName[name].whyFailing(addr) != nil {
+			if results[addr.String()].Err != nil {
 				up = 0
 			}
 			to <- prometheus.MustNewConstMetric(t.up, prometheus.GaugeValue, up, name, addr.String())

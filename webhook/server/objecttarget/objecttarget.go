@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -36,8 +36,8 @@ func New(cluster *rest.Config, log *slog.Logger, onChange func()) *Targets {
 	return &Targets{cluster: cluster, log: log, onChange: onChange}
 }
 
-// Use watches the objects of a configuration's targets until ctx ends or Use is called again.
-func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) error {
+// Use implements targetwatch.Source.
+func (t *Targets) Use(ctx context.Context, targets tree.Targets) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -85,45 +85,64 @@ func (t *Targets) reader(target string) *reader {
 	return t.byName[target]
 }
 
-// Has reports whether a target follows an object.
-func (t *Targets) Has(target string) bool { return t.reader(target) != nil }
-
-// Addresses implements Addresses of policy.Facts.
-func (t *Targets) Addresses(target string) policy.ObjectAddresses {
+// Read implements targetwatch.Source.
+func (t *Targets) Read(target string) (reading tree.Reading, ok bool) {
 	r := t.reader(target)
 	if r == nil {
-		return policy.ObjectAddresses{}
+		return reading, false
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.current
-}
-
-// Had reports whether the object of a target has had all of the values since the webhook started.
-func (t *Targets) Had(target string, values []string) bool {
-	r := t.reader(target)
-	if r == nil {
-		return false
+	if reading.Value = tree.ValueOf(r.values); len(r.values) == 0 {
+		reading.Value = tree.Unknown("")
+		reading.IsPending = r.problem == ""
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return !slices.ContainsFunc(values, func(v string) bool { return !slices.Contains(r.seen, v) })
+	if reading.Why, reading.IsGone = r.problem, r.missing != ""; reading.IsGone {
+		reading.Down = [2]string{r.problem, r.problem}
+	}
+	return reading, true
 }
 
-// Status returns a problem for each target whose addresses may be outdated, and an error while the first attempt to read an object runs.
-func (t *Targets) Status() (all []problem.Problem, err error) {
+// readings returns the reading of each target, by name.
+func (t *Targets) readings() map[string]tree.Reading {
 	t.mu.Lock()
-	names := slices.Sorted(maps.Keys(t.byName))
+	names := slices.Collect(maps.Keys(t.byName))
 	t.mu.Unlock()
+	all := map[string]tree.Reading{}
 	for _, name := range names {
-		switch current := t.Addresses(name); {
-		case current.Problem != "":
-			all = append(all, problem.Problem{
-				Kind: problem.TargetAddressUnknown, Message: "target " + name + " has no current address: " + current.Problem, Cause: current.Problem,
-			})
-		case len(current.Values) == 0:
-			err = errors.New("the object of target " + name + " has not been read yet")
+		all[name], _ = t.Read(name)
+	}
+	return all
+}
+
+// Problems returns one for each target whose addresses may be outdated.
+func (t *Targets) Problems() (all []problem.Problem) {
+	for name, r := range t.readings() {
+		if r.Why != "" {
+			message := "target " + name + " has no current address: " + r.Why
+			all = append(all, problem.Problem{Kind: problem.TargetAddressUnknown, Message: message, Cause: r.Why})
 		}
 	}
-	return all, err
+	return all
+}
+
+// Ready returns an error while the first attempt to read an object runs.
+func (t *Targets) Ready() error {
+	for name, r := range t.readings() {
+		if r.IsPending {
+			return errors.New("the object of target " + name + " has not been read yet")
+		}
+	}
+	return nil
+}
+
+// Known returns for each target and its object whether that has a current address.
+func (t *Targets) Known() map[[2]string]bool {
+	known := map[[2]string]bool{}
+	for name, reading := range t.readings() {
+		if r := t.reader(name); r != nil {
+			known[[2]string{name, r.ref.String()}] = reading.Why == "" && !reading.IsPending
+		}
+	}
+	return known
 }

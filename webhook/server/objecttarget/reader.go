@@ -12,11 +12,8 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
 )
-
-// maxSeen limits reader.seen.
-const maxSeen = 256
 
 // reader watches one Service or Gateway.
 type reader struct {
@@ -27,9 +24,9 @@ type reader struct {
 	stop     context.CancelFunc
 
 	mu      sync.Mutex
-	current policy.ObjectAddresses
+	values  []string // the last canonical addresses, or one host name
+	problem string   // why they are unknown, or may be outdated
 	missing string   // why the object had no address when it was last read; empty if it had an address
-	seen    []string // the values since the webhook started, latest last
 }
 
 // object contains the addresses of a Service or a Gateway.
@@ -71,7 +68,7 @@ func (o *object) values() []string {
 			}
 			continue
 		}
-		if name, err := backend.Name(value); err == nil && policy.IsHostName(name) {
+		if name, err := backend.Name(value); err == nil && recordvalue.IsHostName(name) {
 			hosts = append(hosts, name)
 		}
 	}
@@ -146,37 +143,25 @@ func (r *reader) store(ctx context.Context, o *object) {
 		values = o.values()
 	}
 
-	changed := false
 	r.mu.Lock()
-	wasGone := r.current.IsGone
+	before, wasMissing := r.values, r.missing != ""
 	switch {
 	case o == nil:
 		r.missing = "does not exist"
 	case len(values) == 0:
 		r.missing = "has no address"
 	default:
-		r.missing = ""
-		changed = !slices.Equal(values, r.current.Values)
-		r.current.Values = values
-		r.remember(values)
+		r.missing, r.values = "", values
 	}
 	r.mu.Unlock()
 
 	r.noteReadable(ctx)
-	if changed {
+	isNew := len(values) > 0 && !slices.Equal(values, before)
+	if isNew {
 		r.log.InfoContext(ctx, "the object of a target has new addresses", "object", r.ref.String(), "addresses", values)
 	}
-	if isGone := len(values) == 0; changed || isGone != wasGone {
+	if isNew || wasMissing != (len(values) == 0) {
 		r.onChange()
-	}
-}
-
-// remember makes values the latest entries of seen. The caller must hold mu.
-func (r *reader) remember(values []string) {
-	r.seen = slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) })
-	r.seen = append(r.seen, values...)
-	if excess := len(r.seen) - maxSeen; excess > 0 {
-		r.seen = r.seen[excess:]
 	}
 }
 
@@ -194,8 +179,8 @@ func (r *reader) updateProblem(ctx context.Context, whyUnreadable string) {
 	if problem != "" {
 		problem = r.ref.String() + " " + problem
 	}
-	if problem != "" && problem != r.current.Problem && ctx.Err() == nil {
+	if problem != "" && problem != r.problem && ctx.Err() == nil {
 		r.log.WarnContext(ctx, "the object of a target has no current address", "reason", problem)
 	}
-	r.current.Problem, r.current.IsGone = problem, r.missing != ""
+	r.problem = problem
 }

@@ -67,9 +67,9 @@ func TestTheLastAddressStays(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.store(t.Context(), o)
-		got := strings.Join(r.current.Values, " ")
-		if got != step.want || r.current.Problem != step.problem || changes != step.changes {
-			t.Errorf("%s: %+v and %d changes, want %q, %q and %d", step.name, r.current, changes, step.want, step.problem, step.changes)
+		got := strings.Join(r.values, " ")
+		if got != step.want || r.problem != step.problem || changes != step.changes {
+			t.Errorf("%s: %+v and %d changes, want %q, %q and %d", step.name, r, changes, step.want, step.problem, step.changes)
 		}
 	}
 }

@@ -5,12 +5,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/webhook/policy/combine"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -34,17 +35,17 @@ type Hosts struct {
 	onChange func()
 	running  chan struct{} // has an element for each running lookup
 
-	mu          sync.Mutex
-	background  context.Context
-	nameServers map[string][]string // by target
-	byHost      map[combine.Host]*followed
-	stored      Stored
-	results     *Results // nil after a change
+	mu         sync.Mutex
+	background context.Context
+	targets    tree.Targets
+	byHost     map[tree.Host]*followed
+	stored     Stored
+	results    *Results // nil after a change
 }
 
 type followed struct {
-	combine.Lookup
-	answers history
+	tree.Lookup
+	answers [2]history // by family
 	askedAt time.Time
 	stop    context.CancelFunc
 }
@@ -54,22 +55,22 @@ type Stored map[string]map[string][]string
 
 // New returns Hosts that calls onChange after the result for a host has changed.
 func New(onChange func()) *Hosts {
-	return &Hosts{Lookup: Ask, onChange: onChange, running: make(chan struct{}, parallelLookups), byHost: map[combine.Host]*followed{}}
+	return &Hosts{Lookup: Ask, onChange: onChange, running: make(chan struct{}, parallelLookups), byHost: map[tree.Host]*followed{}}
 }
 
-// Use sets the targets with their name servers. Their hosts are followed until ctx ends.
-func (h *Hosts) Use(ctx context.Context, nameServers map[string][]string) {
+// Use sets the targets. The hosts of those with resolve are followed until ctx ends.
+func (h *Hosts) Use(ctx context.Context, targets tree.Targets) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.background, h.nameServers = ctx, nameServers
+	h.background, h.targets = ctx, targets
 	for host := range h.byHost {
-		if _, exists := nameServers[host.Target]; !exists {
+		if targets[host.Target].Resolve == nil {
 			h.forget(host)
 		}
 	}
 }
 
-func (h *Hosts) forget(host combine.Host) {
+func (h *Hosts) forget(host tree.Host) {
 	h.byHost[host].stop()
 	delete(h.byHost, host)
 	h.results = nil
@@ -78,7 +79,7 @@ func (h *Hosts) forget(host combine.Host) {
 // Results are those of all hosts at one time.
 type Results struct {
 	hosts  *Hosts
-	byHost map[combine.Host]combine.Lookup
+	byHost map[tree.Host]tree.Lookup
 }
 
 // Results returns the current results. They are the same object until one changes.
@@ -86,7 +87,7 @@ func (h *Hosts) Results() *Results {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.results == nil {
-		h.results = &Results{h, make(map[combine.Host]combine.Lookup, len(h.byHost))}
+		h.results = &Results{h, make(map[tree.Host]tree.Lookup, len(h.byHost))}
 		for host, f := range h.byHost {
 			h.results.byHost[host] = f.Lookup
 		}
@@ -95,7 +96,7 @@ func (h *Hosts) Results() *Results {
 }
 
 // Of returns the result for a host, and has the host followed.
-func (r *Results) Of(host combine.Host) combine.Lookup {
+func (r *Results) Of(host tree.Host) tree.Lookup {
 	current := r.hosts.ask(host)
 	if result, isKnown := r.byHost[host]; isKnown {
 		return result
@@ -103,20 +104,20 @@ func (r *Results) Of(host combine.Host) combine.Lookup {
 	return current
 }
 
-func (h *Hosts) ask(host combine.Host) combine.Lookup {
+func (h *Hosts) ask(host tree.Host) tree.Lookup {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	servers, exists := h.nameServers[host.Target]
-	if !exists {
-		return combine.Lookup{}
+	settings := h.targets[host.Target].Resolve
+	if settings == nil {
+		return tree.Lookup{}
 	}
 	f := h.byHost[host]
 	if f == nil {
 		ctx, stop := context.WithCancel(h.background)
-		f = &followed{Lookup: combine.Lookup{Addresses: h.stored[host.Target][host.Name]}, stop: stop}
+		f = &followed{Lookup: tree.Lookup{Addresses: h.stored[host.Target][host.Name]}, stop: stop}
 		h.byHost[host] = f
 		if h.IsDirect {
-			answer, err := h.Lookup(ctx, servers, host.Name)
+			answer, err := h.Lookup(ctx, settings.Servers(), host.Name)
 			f.note(host.Name, answer, err)
 		} else {
 			go h.follow(ctx, host, f)
@@ -127,12 +128,16 @@ func (h *Hosts) ask(host combine.Host) combine.Lookup {
 }
 
 // follow looks a host up until ctx ends, or it is no longer needed.
-func (h *Hosts) follow(ctx context.Context, host combine.Host, f *followed) {
+func (h *Hosts) follow(ctx context.Context, host tree.Host, f *followed) {
 	for {
 		h.running <- struct{}{}
 		h.mu.Lock()
-		servers := h.nameServers[host.Target]
+		servers := cmp.Or(h.targets[host.Target].Resolve, &tree.Resolve{}).Servers()
 		h.mu.Unlock()
+		if ctx.Err() != nil { // the target is gone
+			<-h.running
+			return
+		}
 		answer, err := h.Lookup(ctx, servers, host.Name)
 		<-h.running
 
@@ -144,6 +149,7 @@ func (h *Hosts) follow(ctx context.Context, host combine.Host, f *followed) {
 		if hasChanged {
 			h.results = nil
 		}
+		hasProblem := f.Problem != ""
 		h.mu.Unlock()
 		if hasChanged {
 			h.onChange()
@@ -152,6 +158,8 @@ func (h *Hosts) follow(ctx context.Context, host combine.Host, f *followed) {
 		interval := min(max(answer.TTL, shortestInterval), longestInterval)
 		if err != nil {
 			interval = retryInterval
+		} else if hasProblem {
+			interval = min(interval, retryInterval)
 		}
 		if sleep.For(ctx, interval) != nil {
 			return
@@ -159,21 +167,30 @@ func (h *Hosts) follow(ctx context.Context, host combine.Host, f *followed) {
 	}
 }
 
-// note stores the result of a lookup, and reports whether that has changed anything. A failure keeps the addresses.
+// note stores the result of a lookup, and reports whether that has changed anything. A family without an answer keeps its addresses.
 func (f *followed) note(name string, answer Answer, err error) (hasChanged bool) {
 	before := f.Lookup
 	if err != nil {
 		f.IsCurrent, f.Problem = false, fmt.Sprintf("%s cannot be looked up: %v", name, err)
 		return f.Problem != before.Problem
 	}
-	f.answers = f.answers.with(slices.Compact(slices.Sorted(slices.Values(answer.Addresses))))
-	f.Lookup = combine.Lookup{Addresses: f.answers.addresses(before.Addresses), Aliases: answer.Aliases, IsCurrent: true}
-	return !before.IsCurrent || !slices.Equal(f.Addresses, before.Addresses) || !slices.Equal(f.Aliases, before.Aliases)
+	f.Lookup = tree.Lookup{Aliases: answer.Aliases, IsCurrent: true}
+	latest := tree.ValueOf(answer.Addresses)
+	for i, published := range tree.ValueOf(before.Addresses).Families {
+		if f.Unanswered[i] = answer.Failures[i] != nil; !f.Unanswered[i] {
+			f.answers[i] = f.answers[i].with(latest.Families[i].Addresses)
+			published.Addresses = f.answers[i].addresses(published.Addresses)
+		} else if len(published.Addresses) > 0 {
+			f.Problem = fmt.Sprintf("%s cannot be looked up for one address family: %v", name, answer.Failures[i])
+		}
+		f.Addresses = append(f.Addresses, published.Addresses...)
+	}
+	return !reflect.DeepEqual(f.Lookup, before)
 }
 
 // sorted returns the followed hosts in a fixed order. The caller must hold mu.
-func (h *Hosts) sorted() []combine.Host {
-	return slices.SortedFunc(maps.Keys(h.byHost), func(a, b combine.Host) int {
+func (h *Hosts) sorted() []tree.Host {
+	return slices.SortedFunc(maps.Keys(h.byHost), func(a, b tree.Host) int {
 		return cmp.Or(cmp.Compare(a.Target, b.Target), cmp.Compare(a.Name, b.Name))
 	})
 }
@@ -183,7 +200,8 @@ func (h *Hosts) Stored() Stored {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	all, hosts := Stored{}, h.sorted()
-	if len(hosts) == 0 && len(h.nameServers) > 0 { // external-dns has not synchronized yet
+	resolves := func(t tree.Target) bool { return t.Resolve != nil }
+	if len(hosts) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(h.targets)), resolves) { // external-dns has not synchronized yet
 		return h.stored
 	}
 	for _, host := range hosts[:min(len(hosts), maxStoredHosts)] {
@@ -221,4 +239,24 @@ func (h *Hosts) Problems() (all []problem.Problem) {
 		}
 	}
 	return all
+}
+
+// Known returns for each target and its first host with a problem, or else its first one, whether that has current addresses. The host name
+// of a new load balancer often takes minutes to exist, so that of an object only counts after it has had addresses.
+func (h *Hosts) Known() map[[2]string]bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	shown := map[string]tree.Host{}
+	for _, host := range h.sorted() {
+		f := h.byHost[host]
+		counts := time.Since(f.askedAt) < reportedFor && (len(f.Addresses) > 0 || !h.targets.UsesOwn(host.Target))
+		if other, isShown := shown[host.Target]; counts && (!isShown || f.Problem != "" && h.byHost[other].Problem == "") {
+			shown[host.Target] = host
+		}
+	}
+	known := map[[2]string]bool{}
+	for _, host := range shown {
+		known[[2]string{host.Target, host.Name}] = h.byHost[host].Problem == ""
+	}
+	return known
 }

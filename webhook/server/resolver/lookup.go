@@ -2,16 +2,19 @@
 package resolver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/miekg/dns"
-	"golang.org/x/sync/errgroup"
+
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Answer is the result of a lookup.
@@ -19,6 +22,7 @@ type Answer struct {
 	Addresses []string // canonical, of both families
 	Aliases   []string // the targets of the CNAMEs that have led to them
 	TTL       time.Duration
+	Failures  [2]error // why the addresses of a family are unknown
 }
 
 // Lookup asks name servers, as HOST:PORT, for the addresses of a host. It fails unless it finds one.
@@ -26,7 +30,8 @@ type Lookup func(ctx context.Context, nameServers []string, host string) (Answer
 
 const queryTimeout = 2 * time.Second
 
-// Ask is a Lookup that uses the first server that answers, by default of those in /etc/resolv.conf. Package net would not return the TTL.
+// Ask is a Lookup that takes each family from the first server that answers for it, by default of those in /etc/resolv.conf.
+// Package net would not return the TTL.
 func Ask(ctx context.Context, nameServers []string, host string) (answer Answer, err error) {
 	if len(nameServers) == 0 {
 		system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
@@ -38,33 +43,53 @@ func Ask(ctx context.Context, nameServers []string, host string) (answer Answer,
 		}
 	}
 	err = errors.New("/etc/resolv.conf has no name server; set nameServers")
+	var families [2]Answer
+	failures := [2]error{err, err}
 	for _, server := range nameServers {
-		if answer, err = askServer(ctx, server, host); err == nil {
+		found, failed := askServer(ctx, server, host)
+		if len(found[tree.IPv4].Addresses)+len(found[tree.IPv6].Addresses) == 0 { // it may block the name, or have another view of it
+			err = cmp.Or(failed[tree.IPv4], failed[tree.IPv6], fmt.Errorf("%s has no address for it", server))
+			continue
+		}
+		for i := range families {
+			if failures[i] != nil {
+				families[i], failures[i] = found[i], failed[i]
+			}
+			if errors.Is(failures[i], errNoSuchName) { // the other family shows that the name exists
+				failures[i] = nil
+			}
+		}
+		if failures == [2]error{} {
 			break
 		}
-		err = fmt.Errorf("%s %w", server, err)
 	}
-	return answer, err
-}
-
-func askServer(ctx context.Context, server, host string) (Answer, error) {
-	var records [2][]dns.RR
-	var both errgroup.Group
-	for i, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
-		both.Go(func() (err error) {
-			records[i], err = query(ctx, server, host, typ)
-			return err
-		})
-	}
-	if err := both.Wait(); err != nil {
+	v4, v6 := families[tree.IPv4], families[tree.IPv6]
+	answer = Answer{Addresses: slices.Concat(v4.Addresses, v6.Addresses), TTL: min(v4.TTL, v6.TTL), Failures: failures}
+	if len(answer.Addresses) == 0 {
 		return Answer{}, err
 	}
-	answer := answerIn(slices.Concat(records[:]...), host)
-	if len(answer.Addresses) == 0 {
-		return answer, errors.New("has no address for it")
-	}
+	answer.Aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(v4.Aliases, v6.Aliases))))
 	return answer, nil
 }
+
+// askServer asks one server for each address family.
+func askServer(ctx context.Context, server, host string) (found [2]Answer, failed [2]error) {
+	var both sync.WaitGroup
+	for i, typ := range [...]uint16{tree.IPv4: dns.TypeA, tree.IPv6: dns.TypeAAAA} {
+		both.Go(func() {
+			var records []dns.RR
+			records, failed[i] = query(ctx, server, host, typ)
+			found[i] = answerIn(records, host)
+		})
+	}
+	both.Wait()
+	if v6 := &found[tree.IPv6]; len(v6.Addresses) > 0 {
+		v6.Addresses, failed[tree.IPv6] = withoutInvented(ctx, server, v6.Addresses, found[tree.IPv4].Addresses)
+	}
+	return found, failed
+}
+
+var errNoSuchName, errRefused = errors.New("answers with NXDOMAIN"), errors.New("answers with REFUSED")
 
 func query(ctx context.Context, server, host string, typ uint16) ([]dns.RR, error) {
 	const udpSize = 1232
@@ -78,9 +103,13 @@ func query(ctx context.Context, server, host string, typ uint16) ([]dns.RR, erro
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("does not answer: %w", err)
+		return nil, fmt.Errorf("%s does not answer: %w", server, err)
+	case response.Rcode == dns.RcodeNameError:
+		return nil, fmt.Errorf("%s %w", server, errNoSuchName)
+	case response.Rcode == dns.RcodeRefused:
+		return nil, fmt.Errorf("%s %w", server, errRefused)
 	case response.Rcode != dns.RcodeSuccess:
-		return nil, errors.New("answers with " + dns.RcodeToString[response.Rcode])
+		return nil, errors.New(server + " answers with " + dns.RcodeToString[response.Rcode])
 	}
 	return response.Answer, nil
 }

@@ -3,13 +3,15 @@ package resolver
 import "slices"
 
 const (
-	// rememberedAnswers is the number of lookups in which an address of a rotating answer must occur to stay.
+	// rememberedAnswers is the number of lookups from which a rotation is recognized.
 	rememberedAnswers = 16
+	// recentAnswers is the number of lookups in which an address of a rotating answer must occur to stay.
+	recentAnswers = 4
 	// rotatingChanges is the number of changes in these lookups from which an answer rotates. A failover and its return are two.
 	rotatingChanges = 3
 )
 
-// history has the last answers for a host, each sorted, the latest last.
+// history has the last answers for one address family of a host, each sorted, the latest last.
 type history [][]string
 
 // with returns the history after an answer.
@@ -27,7 +29,9 @@ func (h history) addresses(published []string) []string {
 	}
 	known := slices.Concat(h[:len(h)-1]...)
 	isNew := func(address string) bool { return !slices.Contains(known, address) }
-	if changes < rotatingChanges || slices.ContainsFunc(latest, isNew) || slices.ContainsFunc(published, isNew) {
+	recent := slices.Concat(h[max(0, len(h)-recentAnswers):]...)
+	hasLeft := func(address string) bool { return !slices.Contains(recent, address) }
+	if changes < rotatingChanges || len(published) == 0 || slices.ContainsFunc(latest, isNew) || slices.ContainsFunc(published, hasLeft) {
 		return latest
 	}
 	return published

@@ -34,6 +34,7 @@ const (
 	FailoverPutOff       Kind = "FailoverPutOff"
 	FailoverIncomplete   Kind = "FailoverIncomplete"
 	HealthCheckFails     Kind = "HealthCheckFails"
+	MemberFails          Kind = "MemberFails"
 	EndpointsUnknown     Kind = "EndpointsUnknown"
 	ClusterLost          Kind = "ClusterLost"
 	HeartbeatFailed      Kind = "HeartbeatFailed"

@@ -85,13 +85,16 @@ var table = []Definition{{
 	Meaning: "A target's new address could not be written at once",
 }, {
 	Kind: FailoverPutOff, Severity: Warning, Patience: AtOnce, Check: "target", Alert: "SpokednsFailoverFails",
-	Meaning: "A target's new address waits for the next synchronization",
+	Meaning: "A target's address changes so often that the new one waits for up to a minute",
 }, {
 	Kind: FailoverIncomplete, Severity: Warning, Patience: Briefly, Check: "target", Alert: "SpokednsFailoverIncomplete",
 	Meaning: "A target's new address has not reached all names",
 }, {
 	Kind: HealthCheckFails, Severity: Warning, Patience: Briefly, Check: "target",
 	Meaning: "An address fails its health check", Names: []string{doubtful}, WhyNoAlert: "`NamesFailing` has one, if a name uses the address",
+}, {
+	Kind: MemberFails, Severity: Warning, Patience: Briefly, Check: "target", Names: []string{doubtful},
+	Meaning: "A member of a target is down, or has not returned yet", WhyNoAlert: "`NamesFailing` has one, if a name uses the target",
 }, {
 	Kind: EndpointsUnknown, Severity: Warning, Patience: Briefly, Check: "objects", WhyNoAlert: "The names keep their answers",
 	Meaning: "The EndpointSlices cannot be read",

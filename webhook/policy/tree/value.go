@@ -1,4 +1,4 @@
-package combine
+package tree
 
 import (
 	"net/netip"
@@ -22,6 +22,7 @@ type Value struct {
 	PrefixLength int      // of the site's IPv6 prefix; 0: unknown
 	Resolved     []string // the addresses that are answers of DNS
 	Via          []string // the names that were resolved, with their aliases
+	Unmapped     []string // the values of the objects that it leaves out
 }
 
 // Family has the addresses of one family, canonical and sorted.
@@ -92,4 +93,9 @@ func (v *Value) equals(o *Value) bool {
 	return v.Host == o.Host && v.PrefixLength == o.PrefixLength && slices.EqualFunc(v.Families[:], o.Families[:], func(a, b Family) bool {
 		return a.IsUnknown == b.IsUnknown && slices.Equal(a.Addresses, b.Addresses)
 	})
+}
+
+// overlap reports whether two lists have a value in common.
+func overlap(a, b []string) bool {
+	return slices.ContainsFunc(a, func(value string) bool { return slices.Contains(b, value) })
 }

@@ -1,0 +1,275 @@
+// Package targetwatch keeps the tree of the targets up to date. It runs their checks and lookups, and reports what fails.
+package targetwatch
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/server/healthcheck"
+	"github.com/spokedns/spokedns/webhook/server/resolver"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+)
+
+// interval is how soon the passing of time has an effect, such as the end of a member's delay.
+const interval = time.Second
+
+// Source reads the addresses of one kind of target. It calls Watcher.Changed after they have changed.
+type Source interface {
+	// Use reads the targets of its kind until ctx ends or Use is called again.
+	Use(ctx context.Context, targets tree.Targets) error
+	// Read returns what a target has now. ok is false for one of another kind.
+	Read(target string) (r tree.Reading, ok bool)
+	Problems() []problem.Problem
+}
+
+// Watcher has the targets of the configuration in use. It is safe for concurrent use. Its exported fields may be changed before Use.
+type Watcher struct {
+	Sources []Source
+	Checks  *healthcheck.Targets // nil: none are run
+	Hosts   *resolver.Hosts
+
+	log        *slog.Logger
+	onChange   func()
+	isOutdated atomic.Bool
+	wake       chan struct{}
+
+	mu         sync.Mutex
+	background context.Context
+	stop       context.CancelFunc // ends the updates for these settings
+	settings   tree.Targets
+	tree       *tree.Tree
+	decidedAt  time.Time
+	released   map[string]time.Time // see tree.Input
+	failures   map[string]string    // the last logged one of each target
+}
+
+// State is what must survive a restart.
+type State struct {
+	Targets tree.Memory     `json:"targets,omitempty"`
+	Hosts   resolver.Stored `json:"hosts,omitempty"`
+}
+
+// New returns a Watcher without targets. It calls onChange after a target has changed, which must not call the Watcher.
+func New(log *slog.Logger, onChange func()) *Watcher {
+	w := &Watcher{log: log, onChange: onChange, wake: make(chan struct{}, 1), stop: func() {}, released: map[string]time.Time{}}
+	w.Checks, w.Hosts, w.tree = healthcheck.New(w.Changed), resolver.New(w.Changed), tree.New(nil, tree.Input{}, nil)
+	return w
+}
+
+// Use follows the targets of a configuration until ctx ends or Use is called again. After an error, it follows the former ones.
+func (w *Watcher) Use(ctx context.Context, targets tree.Targets) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if reflect.DeepEqual(w.settings, targets) {
+		return nil
+	}
+	if err := w.useSources(ctx, targets); err != nil {
+		return errors.Join(err, w.useSources(ctx, w.settings))
+	}
+	w.Hosts.Use(ctx, targets)
+	w.stop()
+	w.settings, w.background = targets, ctx
+	maps.DeleteFunc(w.released, func(name string, _ time.Time) bool { _, exists := targets[name]; return !exists })
+	w.advance(tree.New(targets, w.input(), w.tree))
+	if slices.ContainsFunc(w.tree.Nodes(), func(n *tree.Node) bool { return !n.IsFixed() }) {
+		ctx, w.stop = context.WithCancel(ctx)
+		go w.run(ctx)
+	}
+	return nil
+}
+
+func (w *Watcher) useSources(ctx context.Context, targets tree.Targets) (err error) {
+	for _, s := range w.Sources {
+		err = errors.Join(err, s.Use(ctx, targets))
+	}
+	return err
+}
+
+// Changed notes that something may have changed on which a target depends. It does not block.
+func (w *Watcher) Changed() {
+	w.isOutdated.Store(true)
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (w *Watcher) run(ctx context.Context) {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-w.wake:
+		}
+		w.current(interval / 2)
+	}
+}
+
+// Tree returns the present state of the targets.
+func (w *Watcher) Tree() *tree.Tree { return w.current(2 * interval) }
+
+// current decides again if something has changed, or the last decision is older than maxAge.
+func (w *Watcher) current(maxAge time.Duration) *tree.Tree {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.settings) > 0 && (w.isOutdated.Swap(false) || time.Since(w.decidedAt) >= maxAge) {
+		w.advance(w.tree.Next(w.input()))
+	}
+	return w.tree
+}
+
+func (w *Watcher) input() tree.Input {
+	in := tree.Input{Lookups: w.Hosts.Results(), Released: w.released, Now: time.Now()}
+	if w.Checks != nil {
+		in.Checks = w.Checks.Results
+	}
+	in.Read = func(target string) tree.Reading {
+		for _, s := range w.Sources {
+			if r, ok := s.Read(target); ok {
+				return r
+			}
+		}
+		return tree.Reading{Value: tree.Unknown("")}
+	}
+	return in
+}
+
+// advance makes a tree the present one, and checks its addresses from now on. The caller must hold mu.
+func (w *Watcher) advance(next *tree.Tree) {
+	hasChanged, checked := false, tree.Targets{}
+	for _, n := range next.Nodes() {
+		hasChanged = hasChanged || !n.IsFixed() && !w.tree.Node(n.Name()).Equals(n)
+		if check := w.settings[n.Name()].Check; check != nil && len(n.Unchecked()) > 0 {
+			checked[n.Name()] = tree.Target{Static: n.Unchecked(), Check: check}
+		}
+	}
+	w.tree, w.decidedAt = next, time.Now()
+	if w.Checks != nil {
+		if err := w.Checks.Use(w.background, checked); err != nil {
+			w.log.Error("the addresses of a target cannot be checked", "error", err)
+		}
+	}
+	if hasChanged {
+		w.logFailures()
+		w.onChange()
+	}
+}
+
+// failuresIn returns one failure for each target that has any. It prefers that of a member to that of its addresses.
+func failuresIn(t *tree.Tree) map[string]tree.Failure {
+	all := map[string]tree.Failure{}
+	for _, n := range t.Nodes() {
+		for _, f := range tree.Describe(n, tree.Question{}).Failures {
+			if known, isKnown := all[f.Target]; !isKnown || known.Of == "" && f.Of != "" {
+				all[f.Target] = f
+			}
+		}
+	}
+	return all
+}
+
+// logFailures logs one line for each target whose failure has begun, changed or ended. The caller must hold mu.
+func (w *Watcher) logFailures() {
+	before := w.failures
+	w.failures = map[string]string{}
+	for target, f := range failuresIn(w.tree) {
+		if f.IsOfSource { // the source logs that
+			continue
+		}
+		if w.failures[target] = f.Text; f.Text != before[target] {
+			w.log.Warn("a target fails", "target", target, "state", f.Text)
+		}
+	}
+	for target := range before {
+		if w.failures[target] == "" {
+			w.log.Info("a target no longer fails", "target", target)
+		}
+	}
+}
+
+// Problems returns what is wrong with the targets now.
+func (w *Watcher) Problems() []problem.Problem {
+	t := w.Tree()
+	all := w.Hosts.Problems()
+	for _, s := range w.Sources {
+		all = append(all, s.Problems()...)
+	}
+	for target, f := range failuresIn(t) {
+		p := problem.Problem{Kind: problem.HealthCheckFails, Message: f.Text, Cause: f.Text}
+		if f.Of != "" {
+			p.Kind, p.Message = problem.MemberFails, "target "+f.Of+": "+f.Text
+		}
+		if t.Node(target).IsDelayed() {
+			p.Fix = "to end the delay, run `spokedns confirm --target=" + target + "`"
+		}
+		if !f.IsOfSource { // the source reports that
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// Delayed returns the targets that work again, and may still wait for their return.
+func (w *Watcher) Delayed() (names []string) {
+	for _, n := range w.Tree().Nodes() {
+		if n.IsDelayed() {
+			names = append(names, n.Name())
+		}
+	}
+	return names
+}
+
+// Release ends the return delays that had begun at some times. It takes the result of Released, or the wish of a user.
+func (w *Watcher) Release(byTarget map[string]time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for target, at := range byTarget {
+		if at.After(w.released[target]) && w.Checks != nil {
+			w.released[target] = at
+			w.Checks.Release(target, at)
+			w.Changed()
+		}
+	}
+}
+
+// Released returns when the delay of each target was last ended.
+func (w *Watcher) Released() map[string]time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.released)
+}
+
+// State returns what Resume needs.
+func (w *Watcher) State() (s State) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if memory := w.tree.Memory(); len(memory) > 0 {
+		s.Targets = memory
+	}
+	if hosts := w.Hosts.Stored(); len(hosts) > 0 {
+		s.Hosts = hosts
+	}
+	return s
+}
+
+// Resume continues with the state from before a restart, or of another replica.
+func (w *Watcher) Resume(before State) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.Hosts.Resume(before.Hosts)
+	if before.Targets != nil {
+		w.tree = w.tree.With(before.Targets)
+	}
+	w.Changed()
+}

@@ -1,0 +1,153 @@
+package immediate
+
+import (
+	"context"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/zones"
+)
+
+// move is a change of the object of a host.
+type move struct {
+	object claim.Ref
+	before []claim.Facts // all objects before it, and at the attempts that have only reached some views
+}
+
+// maxFormerVersions limits move.before.
+const maxFormerVersions = 4
+
+// FollowObjects gives names the new addresses of their objects. A record is changed only if the rules, applied to the former address,
+// result in the existing record: then external-dns will request the new address, too. changes must not be newer than objects.
+func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.Changes, objects claim.Facts) (Moved, error) {
+	due, jobs := u.dueHosts(changes, objects)
+	if len(jobs) == 0 {
+		return Moved{}, nil
+	}
+	snapshot, listErr := snapshotWithZonesOf(ctx, p, nil)
+	if snapshot == nil {
+		return u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), nil, listErr)
+	}
+	rules := map[claim.Facts]policy.Parts{}
+	decide := func(objects claim.Facts, ref claim.Ref, host string) decided {
+		if _, isKnown := rules[objects]; !isKnown {
+			rules[objects] = p.withZones(p.Rules, p.Facts(objects), snapshot)
+		}
+		return p.decide(p.Rules, rules[objects], endpointsOf(objects.ByRef(ref), host), nil)
+	}
+	for host, m := range due {
+		var former []decided
+		for _, before := range m.before {
+			former = append(former, decide(before, m.object, host))
+		}
+		jobs[host].add(p, decide(objects, m.object, host), snapshot, func(d *policy.Decision, r *backend.RRset) bool {
+			v := p.Zones.Views.ByName[d.View]
+			_, isInUse := snapshot.Zoning.ZoneOf(v, d.Host)
+			isResult := func(f decided) bool { return slices.Equal(f.values[record{d.View, r.Key}], r.Values) }
+			return isInUse && slices.ContainsFunc(former, isResult) && p.IsPredictable(v, r.Key)
+		})
+	}
+	return u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), snapshot, nil)
+}
+
+// dueHosts returns the hosts whose object only has a new address, and an empty job for each.
+func (u *Updater) dueHosts(changes claim.Changes, objects claim.Facts) (due map[string]move, jobs map[string]*job) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	open := u.moves
+	maps.DeleteFunc(open, func(host string, _ move) bool { return !u.hosts[host].isOpen() })
+	maps.DeleteFunc(u.hosts, func(_ string, c *cause) bool { return !c.isOpen() && c.limit.Tokens() >= changeBurst })
+	if open == nil {
+		open = map[string]move{}
+	}
+	for current := range u.changedSinceLastCall(changes, objects) {
+		if old := u.objects.ByRef(current.Ref); old != nil && old != current { // a changed object gets a new Claim
+			for _, host := range current.Hosts {
+				if m, isOpen := open[host]; !isOpen || m.object != current.Ref {
+					open[host] = move{current.Ref, []claim.Facts{u.objects}}
+				} else if !slices.Contains(m.before, u.objects) && u.hosts[host] != nil && u.hosts[host].attempts > 0 {
+					open[host] = move{m.object, append(m.before[:min(len(m.before), maxFormerVersions-1)], u.objects)}
+				}
+			}
+		}
+	}
+	u.moves, u.objects, u.version = open, objects, changes.Version
+
+	due, jobs = map[string]move{}, map[string]*job{}
+	for host, m := range open {
+		m.before = slices.DeleteFunc(slices.Clone(m.before), func(before claim.Facts) bool {
+			return u.synchronized == nil || !hasOnlyNewAddress(host, before.ByRef(m.object), u.synchronized.ByRef(m.object), objects)
+		})
+		if len(m.before) == 0 {
+			if delete(open, host); u.hosts[host] != nil {
+				*u.hosts[host] = cause{limit: u.hosts[host].limit}
+			}
+		} else if c := u.hosts.of(host); !c.mustWait() {
+			due[host], jobs[host] = m, &job{cause: c, why: "the address of " + m.object.String() + " has changed"}
+		}
+	}
+	return due, jobs
+}
+
+// changedSinceLastCall yields the objects that may have changed. The caller must hold mu.
+func (u *Updater) changedSinceLastCall(changes claim.Changes, objects claim.Facts) iter.Seq[*claim.Claim] {
+	count := changes.Version - u.version // each change raises the version by one
+	if u.objects != nil && count > uint64(len(changes.Recent)) {
+		return claim.All(objects)
+	}
+	return func(yield func(*claim.Claim) bool) {
+		for i := len(changes.Recent) - int(count); u.objects != nil && i < len(changes.Recent); i++ {
+			if current := objects.ByRef(changes.Recent[i].Ref); current != nil && !yield(current) {
+				return
+			}
+		}
+	}
+}
+
+// patience is how long external-dns may take to report a change of the objects, before Ahead reads it from the webhook's own watch.
+const patience = 15 * time.Second
+
+// Forecast is what the rules would probably decide about a host if external-dns synchronized.
+type Forecast struct {
+	policy.Result
+	HasLostAddress bool // an object has lost its address, and no other one may have one
+}
+
+// Ahead returns a function that decides about the hosts whose objects have changed since the last synchronization, and otherwise returns
+// nil. Ahead itself returns nil unless external-dns has stopped to synchronize, for example because it crashes.
+func (u *Updater) Ahead(p *Provider, objects claim.Facts, view string, snapshot *zones.Snapshot) func(host string) *Forecast {
+	u.mu.Lock()
+	synchronized := u.synchronized
+	if objects == synchronized || u.caughtUpAt.IsZero() {
+		u.caughtUpAt = time.Now()
+	}
+	isBehind := time.Since(u.caughtUpAt) >= patience
+	u.mu.Unlock()
+	if !isBehind {
+		return nil
+	}
+	rules := p.withZones(p.Rules, p.Facts(objects), snapshot)
+	return func(host string) *Forecast {
+		if synchronized != nil && slices.Equal(synchronized.ByHost(host), objects.ByHost(host)) {
+			return nil
+		}
+		var endpoints []*endpoint.Endpoint
+		hasLostAddress, mayHaveAddress := false, false
+		for _, c := range objects.ByHost(host) {
+			if c.Requests(host) && rules.Excludes(view, c, host) != policy.ExcludedByFilter {
+				endpoints = append(endpoints, endpointsOf(c, host)...)
+				isLost := (c.Awaits(host) || !c.Names(host)) && !policy.IsPaused(c)
+				hasLostAddress, mayHaveAddress = hasLostAddress || isLost, mayHaveAddress || !isLost && !c.OnlyBeside(host)
+			}
+		}
+		result, _ := rules.Adjust(endpoints, []string{host}) // the only error is that the existing records are unknown
+		return &Forecast{result, hasLostAddress && !mayHaveAddress}
+	}
+}

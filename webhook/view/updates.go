@@ -1,0 +1,73 @@
+package view
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
+	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/share"
+	"github.com/spokedns/spokedns/webhook/view/zones"
+)
+
+// FailOver gives names the new addresses of their targets, without waiting for external-dns. After a restart, that works as soon as
+// external-dns has synchronized once. The caller repeats the call from time to time, for changes that were postponed or have failed.
+func (p *Provider) FailOver(ctx context.Context) (immediate.Moved, error) {
+	start := time.Now()
+	moved, err := p.updater.FollowTargets(ctx, p.immediate)
+	if p.config.DryRun {
+		moved.Records = 0
+	}
+	_, left := p.updater.Problems(start)
+	p.config.Metrics.failedOver(moved, left, time.Since(start), err)
+	if err != nil {
+		err = fmt.Errorf("failover: %w", err)
+	}
+	return moved, err
+}
+
+// Readdress is like FailOver, for the new addresses of objects.
+func (p *Provider) Readdress(ctx context.Context) (immediate.Moved, error) {
+	c := &p.config
+	if !c.Failover || c.Changes == nil || c.Claims == nil || c.Claims.Synced() != nil || c.Registry.IgnoresZones() {
+		return immediate.Moved{}, nil
+	}
+	changes := c.Changes()
+	return p.updater.FollowObjects(ctx, p.immediate, changes, c.Claims.Snapshot())
+}
+
+func (p *Provider) failoverProblems() []problem.Problem {
+	all, _ := p.updater.Problems(p.immediate.SynchronizedAt())
+	return all
+}
+
+// standIn implements share.HeartbeatMonitor.StandIn: it says whether this cluster serves its shared names while external-dns is down.
+func (p *Provider) standIn(zone *zones.Content, snapshot *zones.Snapshot) func(host string) (share.Policy, bool) {
+	v := zone.View
+	forecast := p.updater.Ahead(p.immediate, p.facts.objects(), v.Name, snapshot)
+	if forecast == nil {
+		return nil
+	}
+	return func(host string) (share.Policy, bool) {
+		decided := forecast(host)
+		if decided == nil {
+			return share.Policy{}, false
+		}
+		policies := policiesByView{v.Name: {}}
+		isOfOtherView := func(d policy.Decision) bool { return d.View != v.Name }
+		p.adjuster.sharing.addSharePolicies(policies, slices.DeleteFunc(decided.Decisions, isOfOtherView), snapshot)
+		for _, e := range decided.Endpoints {
+			if of, _, ok := p.zones.Views.ViewOf(e.SetIdentifier); ok && of == v {
+				policies.addAddresses(v.Name, e)
+			}
+		}
+		sharePolicy := policies[v.Name][host]
+		if len(sharePolicy.Addresses) == 0 && decided.HasLostAddress {
+			sharePolicy.Use = share.Incomplete
+		}
+		return sharePolicy, true
+	}
+}
