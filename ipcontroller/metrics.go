@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
@@ -94,7 +95,7 @@ func (m *metrics) report(r detect.Report) {
 // wrote records an attempt to update the ConfigMap.
 func (m *metrics) wrote(err error) {
 	m.writes.WithLabelValues(result(err)).Inc()
-	m.writeFailing.Set(boolValue(err != nil))
+	m.writeFailing.Set(gauge.OneIf(err != nil))
 }
 
 // result returns the value of the label "result".
@@ -115,23 +116,23 @@ func (g gauges) Describe(descriptions chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (g gauges) Collect(out chan<- prometheus.Metric) {
-	gauge := func(value float64, name, help string, labels []string, labelValues ...string) {
+	send := func(value float64, name, help string, labels []string, labelValues ...string) {
 		description := prometheus.NewDesc(name, help, labels, nil)
 		out <- prometheus.MustNewConstMetric(description, prometheus.GaugeValue, value, labelValues...)
 	}
 
 	now := time.Now()
 	snapshot := g.reader.Snapshot(now)
-	gauge(boolValue(g.leading()), "spokedns_wan_ip_leader", "1 while this replica leads.", nil)
-	gauge(boolValue(snapshot.State.BehindCGNAT), "spokedns_wan_ip_behind_cgnat",
+	send(gauge.OneIf(g.leading()), "spokedns_wan_ip_leader", "1 while this replica leads.", nil)
+	send(gauge.OneIf(snapshot.State.BehindCGNAT), "spokedns_wan_ip_behind_cgnat",
 		"1 while the router's address is not the one the Internet sees.", nil)
 
 	for _, family := range wanip.Families() {
-		collectAddress(gauge, snapshot, family)
+		collectAddress(send, snapshot, family)
 	}
 	if g.leading() { // only the leader queries the sources
 		for _, d := range g.detectors {
-			collectSourceHealth(gauge, d)
+			collectSourceHealth(send, d)
 		}
 	}
 }
@@ -140,20 +141,20 @@ func (g gauges) Collect(out chan<- prometheus.Metric) {
 type gaugeFunc func(value float64, name, help string, labels []string, labelValues ...string)
 
 // collectAddress reports the address of a family and its status.
-func collectAddress(gauge gaugeFunc, snapshot wanip.Snapshot, family wanip.Family) {
+func collectAddress(send gaugeFunc, snapshot wanip.Snapshot, family wanip.Family) {
 	reading := snapshot.Of(family)
 	if reading.Kind == wanip.Absent { // the family is not managed
 		return
 	}
 
 	isKnown := reading.Kind == wanip.Known
-	gauge(boolValue(isKnown), "spokedns_wan_ip_known",
+	send(gauge.OneIf(isKnown), "spokedns_wan_ip_known",
 		"1 while the address may be published; a family with mode off is not included.", []string{"family"}, family.String())
-	gauge(boolValue(snapshot.State.Of(family).Down != ""), "spokedns_wan_ip_line_down",
+	send(gauge.OneIf(snapshot.State.Of(family).Down != ""), "spokedns_wan_ip_line_down",
 		"1 while the Internet connection does not carry the family.", []string{"family"}, family.String())
 	if isKnown {
-		gauge(1, "spokedns_wan_ip_info", "The address.", []string{"family", "address"}, family.String(), reading.Addr.String())
-		gauge(float64(reading.At.Unix()), "spokedns_wan_ip_confirmed_timestamp_seconds",
+		send(1, "spokedns_wan_ip_info", "The address.", []string{"family", "address"}, family.String(), reading.Addr.String())
+		send(float64(reading.At.Unix()), "spokedns_wan_ip_confirmed_timestamp_seconds",
 			"When the address was last confirmed, in Unix time.", []string{"family"}, family.String())
 	}
 
@@ -162,26 +163,19 @@ func collectAddress(gauge gaugeFunc, snapshot wanip.Snapshot, family wanip.Famil
 		return
 	}
 	for _, status := range []wanip.Status{wanip.Verified, wanip.Holding, wanip.Ambiguous, wanip.Static} {
-		gauge(boolValue(status == current), "spokedns_wan_ip_status", "1 for the status the address has.",
+		send(gauge.OneIf(status == current), "spokedns_wan_ip_status", "1 for the status the address has.",
 			[]string{"family", "status"}, family.String(), string(status))
 	}
 }
 
 // collectSourceHealth reports the health of each source that has been queried.
-func collectSourceHealth(gauge gaugeFunc, d *detect.Detector) {
+func collectSourceHealth(send gaugeFunc, d *detect.Detector) {
 	for _, s := range d.States() {
 		if neverQueried := s.Last.At.IsZero(); neverQueried {
 			continue
 		}
 		isHealthy := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
-		gauge(boolValue(isHealthy), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
+		send(gauge.OneIf(isHealthy), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
 			[]string{"family", "source"}, d.Family().String(), s.Source.Name)
 	}
-}
-
-func boolValue(yes bool) float64 {
-	if yes {
-		return 1
-	}
-	return 0
 }

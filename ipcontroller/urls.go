@@ -5,6 +5,7 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/ipcontroller/internal/updateurl"
 	"github.com/spokedns/spokedns/ipcontroller/page"
@@ -50,7 +51,7 @@ func (p *controller) urlCalled(secret string, result updateurl.Status) {
 // urlChecked records the status of a URL in the metrics and the log, and as an Event if it is a failure.
 func (p *controller) urlChecked(secret string, previous, current updateurl.Status) {
 	isFailure := current.State.IsFailure()
-	p.metrics.urlFailing.WithLabelValues(secret).Set(boolValue(isFailure))
+	p.metrics.urlFailing.WithLabelValues(secret).Set(gauge.OneIf(isFailure))
 	if isFailure && p.leading() { // also without a change, because this replica may have become the leader since
 		p.events.url(corev1.EventTypeWarning, "UpdateURLFailed", secret, current.Detail)
 	}

@@ -53,3 +53,11 @@ func labelsOf(series prometheus.Metric) prometheus.Labels {
 	}
 	return labels
 }
+
+// OneIf returns the value of a gauge that is 1 while a condition is true, and otherwise 0.
+func OneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}

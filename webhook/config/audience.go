@@ -65,10 +65,7 @@ func (f *File) leavesAddressesOpen(v View) bool {
 
 // hasFixedAddress reports whether a target is an IP address that never changes. A host name, such as that of a tunnel, is none.
 func (f *File) hasFixedAddress(target string) bool {
-	return slices.ContainsFunc(f.Targets[target].Static, func(value string) bool {
-		_, err := netip.ParseAddr(value)
-		return err == nil
-	})
+	return len(f.Targets[target].Traits().Values) > 0 && !f.Targets[target].IsHostName()
 }
 
 // DependsOnZoneType reports whether only the DNS service can tell in which zones a view gets private addresses.
@@ -105,10 +102,7 @@ func (f *File) rewritesToPublicAddress(r policy.Rule) bool {
 }
 
 func (f *File) rewritesToPrivateAddress(r policy.Rule) bool {
-	return slices.ContainsFunc(f.Targets[r.Target].Static, func(value string) bool {
-		address, err := netip.ParseAddr(value)
-		return err == nil && privateip.Is(address)
-	})
+	return slices.ContainsFunc(f.Targets[r.Target].Traits().Values, privateip.IsText)
 }
 
 // HasInternalName reports whether the name of the view says that it is for internal clients.

@@ -22,7 +22,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/view"
-	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const (
@@ -58,7 +57,7 @@ func newSiteServer(t *testing.T) *siteServer {
 	s := &siteServer{backend: &failingBackend{Backend: memoryZone(t)}}
 	s.address.Store(oldAddress)
 	s.Server = &Server{log: slog.New(slog.NewTextHandler(&s.logged, nil)), targetChanged: make(chan struct{}, 1)}
-	s.targets = targetwatch.New(s.log, func() { notify(s.targetChanged) })
+	s.targets = targetwatch.New(nil, s.log, func() { notify(s.targetChanged) })
 	s.targets.Sources = []targetwatch.Source{siteSource{address: &s.address}}
 	targets := tree.Targets{"site": {WANIP: &tree.WANIP{Name: "wan"}}}
 	if err := s.targets.Use(t.Context(), targets); err != nil {
@@ -101,8 +100,6 @@ func newSiteServer(t *testing.T) *siteServer {
 type siteSource struct{ address *atomic.Value }
 
 func (siteSource) Use(context.Context, tree.Targets) error { return nil }
-
-func (siteSource) Problems() []problem.Problem { return nil }
 
 func (s siteSource) Read(string) (tree.Reading, bool) {
 	return tree.Reading{Value: tree.ValueOf([]string{s.address.Load().(string)})}, true

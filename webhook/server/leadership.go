@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/internal/election"
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -192,7 +193,7 @@ func (l *leadership) runTerm(ctx context.Context) {
 func (l *leadership) leaderMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "spokedns_webhook_leader", Help: "1 on the leader.",
-	}, func() float64 { return oneIf(l.mayWrite()) })
+	}, func() float64 { return gauge.OneIf(l.mayWrite()) })
 }
 
 // setUpLeases prepares the election and the stored state, for each of which the settings can name a Lease in the pod's namespace.

@@ -26,7 +26,7 @@ func (s *Server) allProblems() []problem.Problem {
 		}
 	}
 
-	all = slices.Concat(all, s.targets.Problems(), s.certificates.problems(time.Now()),
+	all = slices.Concat(all, s.sites.Problems(), s.targets.Problems(), s.certificates.problems(time.Now()),
 		problemsOf(problem.EndpointsUnknown, s.endpointsUnknown()))
 	if reloader := s.reloader.Load(); reloader != nil {
 		if err := reloader.Err(); err != nil {

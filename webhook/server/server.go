@@ -30,7 +30,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/events"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
-	"github.com/spokedns/spokedns/webhook/server/objecttarget"
 	"github.com/spokedns/spokedns/webhook/server/ready"
 	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -56,8 +55,7 @@ type Server struct {
 	clusterID         *clusterid.Reader
 	sites             *sites
 	targets           *targetwatch.Watcher
-	checks            *healthcheck.Targets // those of targets, also if that runs none
-	objectTargets     *objecttarget.Targets
+	checks            *healthcheck.Targets           // those of targets, also if that runs none
 	readyServices     atomic.Pointer[ready.Services] // nil: no rule has ready: true
 	servingChanged    chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
 	targetChanged     chan struct{}                  // has an element after a target has changed
@@ -124,9 +122,9 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	}
 	s.views.Store(new(view.Switch))
 	s.certificates = newCertificates(s.Configuration)
-	s.targets = targetwatch.New(log, func() { notify(s.targetChanged) })
-	s.sites, s.objectTargets = newSites(api, log, s.targets.Changed), objecttarget.New(api, log, s.targets.Changed)
-	s.targets.Sources, s.checks = []targetwatch.Source{s.sites, s.objectTargets}, s.targets.Checks
+	s.targets = targetwatch.New(api, log, func() { notify(s.targetChanged) })
+	s.sites, s.checks = newSites(api, log, s.targets.Changed), s.targets.Checks
+	s.targets.Sources = append(s.targets.Sources, s.sites)
 
 	registry.MustRegister(
 		collectors.NewGoCollector(),
@@ -135,7 +133,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 			Name: "spokedns_build_info", Help: "Always 1; the version is the label.",
 			ConstLabels: prometheus.Labels{"version": in.ProgramVersion},
 		}, func() float64 { return 1 }),
-		s.sites, s.checks, newKnownMetric(s.objectTargets.Known, s.targets.Hosts.Known), s.certificates, s.leadership.leaderMetric(),
+		s.sites, s.checks, s.targets, s.certificates, s.leadership.leaderMetric(),
 		newProblemMetric(s.Problems, s.Configuration),
 	)
 	if api == nil {
@@ -399,7 +397,7 @@ func (s *Server) Ready(ctx context.Context) (notes []string, err error) {
 	if s.watcher != nil {
 		errs = append(errs, s.watcher.Synced())
 	}
-	errs = append(errs, s.objectTargets.Ready())
+	errs = append(errs, s.targets.Ready())
 	notes = problem.Notes(s.Problems())
 	if standby := s.leadership.standby(); standby != nil {
 		notes = append(notes, standby.Error())

@@ -9,17 +9,19 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/server/workers"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -37,12 +39,11 @@ type source struct {
 // siteTarget is a target with the public addresses of a site.
 type siteTarget struct {
 	source
-	v4, v6 bool        // the families that the target uses
-	detect detect.Plan // how the webhook itself detects the address, as a fallback
+	families []string // empty: all
 }
 
 func (t siteTarget) uses(f wanip.Family) bool {
-	return f == wanip.IPv4 && t.v4 || f == wanip.IPv6 && t.v6
+	return len(t.families) == 0 || slices.Contains(t.families, f.String())
 }
 
 // sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
@@ -51,9 +52,8 @@ type sites struct {
 	log      *slog.Logger
 	onChange func()
 
-	mu      sync.Mutex
-	readers map[source]*siteReader
-	targets map[string]siteTarget // of the configuration in use
+	readers workers.Pool[source, *siteReader]
+	targets atomic.Pointer[map[string]siteTarget] // of the configuration in use
 
 	known, confirmed, fallback, written, clocks *prometheus.Desc
 }
@@ -61,9 +61,11 @@ type sites struct {
 // siteReader is a running wanip.Reader.
 type siteReader struct {
 	*wanip.Reader
-	stop      context.CancelFunc
 	startedAt time.Time
 }
+
+// Work implements workers.Worker.
+func (r *siteReader) Work(ctx context.Context) { _ = r.Run(ctx) } // it returns no error when its context ends
 
 func newSites(cluster *rest.Config, log *slog.Logger, onChange func()) *sites {
 	byFamily := []string{"target", "family"}
@@ -71,7 +73,6 @@ func newSites(cluster *rest.Config, log *slog.Logger, onChange func()) *sites {
 		cluster:  cluster,
 		log:      log,
 		onChange: onChange,
-		readers:  map[source]*siteReader{},
 		known: prometheus.NewDesc("spokedns_wan_ip_known",
 			"1 while a site's address may be published, 0 while its names keep their records; a family with mode off is not included.",
 			byFamily, nil),
@@ -105,103 +106,42 @@ func (s *sites) targetsOf(all tree.Targets) (map[string]siteTarget, error) {
 				Want:  "must be the namespace of the ConfigMap, because this process does not run in a pod with a namespace of its own",
 			}
 		}
-		plan, err := fallbackPlan(settings.Detect)
-		if err != nil {
-			return nil, &setting.Error{Field: field + ".detect", Want: err.Error()}
+		from := source{configMap: configMap{namespace, cmp.Or(settings.Name, wanip.DefaultName)}, plain: settings.Plain}
+		if d := settings.Detect; d != nil {
+			from.fallback = fmt.Sprintf("%d of %q", d.Need, d.Sources)
 		}
-
-		uses := func(f wanip.Family) bool {
-			return len(settings.Families) == 0 || slices.Contains(settings.Families, f.String())
-		}
-		out[name] = siteTarget{
-			source: source{
-				configMap: configMap{namespace, cmp.Or(settings.Name, wanip.DefaultName)},
-				plain:     settings.Plain,
-				fallback:  fallbackID(settings.Detect),
-			},
-			v4:     uses(wanip.IPv4),
-			v6:     uses(wanip.IPv6),
-			detect: plan,
-		}
+		out[name] = siteTarget{from, settings.Families}
 	}
 	return out, nil
 }
 
-// fallbackPlan returns how the webhook itself detects a site's IPv4 address. The plan has no sources if d is nil.
-func fallbackPlan(d *tree.Detect) (detect.Plan, error) {
-	if d == nil {
-		return detect.Plan{}, nil
-	}
-	plans, err := detect.Config{IPv4: detect.FamilyConfig{Sources: d.Sources}, Need: d.Need}.Plans(nil)
-	if err != nil {
-		return detect.Plan{}, err
-	}
-	return plans[0], nil
-}
-
-// fallbackID returns a text that is equal for equal settings, and "" if there are none.
-func fallbackID(d *tree.Detect) string {
-	if d == nil {
-		return ""
-	}
-	return fmt.Sprintf("%d of %q", d.Need, d.Sources)
-}
-
-// Use implements targetwatch.Source. It starts the readers that the targets need, and stops all others.
+// Use implements targetwatch.Source.
 func (s *sites) Use(ctx context.Context, all tree.Targets) error {
 	targets, err := s.targetsOf(all)
 	if err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	needed := map[source]bool{}
-	added := map[source]*siteReader{}
-	for _, t := range targets {
-		needed[t.source] = true
-		if s.readers[t.source] != nil || added[t.source] != nil {
-			continue
+	sources := map[string]source{}
+	for name, t := range targets {
+		sources[name] = t.source
+	}
+	err = s.readers.Use(ctx, sources, func(name string) (*siteReader, error) {
+		t := targets[name]
+		c := wanip.ReaderConfig{Client: s.cluster, Namespace: t.namespace, Name: t.name, Plain: t.plain, Logger: s.log, Changed: s.onChange}
+		if d := all[name].WANIP.Detect; d != nil {
+			plans, err := detect.Config{IPv4: detect.FamilyConfig{Sources: d.Sources}, Need: d.Need}.Plans(nil)
+			if err != nil {
+				return nil, &setting.Error{Field: "targets." + name + ".wanIP.detect", Want: err.Error()}
+			}
+			c.Fallback = detect.Fallback(detect.New(plans[0], func(detect.Family, detect.Answer) {}))
 		}
-		r, err := s.newReader(t)
-		if err != nil {
-			return err
-		}
-		added[t.source] = r
+		r, err := wanip.NewReader(c)
+		return &siteReader{r, time.Now()}, err
+	})
+	if err == nil {
+		s.targets.Store(&targets)
 	}
-
-	for from, r := range added {
-		var readerCtx context.Context
-		readerCtx, r.stop = context.WithCancel(ctx)
-		s.readers[from] = r
-		go func() { _ = r.Run(readerCtx) }() // it returns no error when its context ends
-	}
-
-	s.targets = targets
-	for from, r := range s.readers {
-		if !needed[from] {
-			r.stop()
-			delete(s.readers, from)
-		}
-	}
-	return nil
-}
-
-func (s *sites) newReader(t siteTarget) (*siteReader, error) {
-	r := &siteReader{startedAt: time.Now()}
-	c := wanip.ReaderConfig{
-		Client:    s.cluster,
-		Namespace: t.namespace,
-		Name:      t.name,
-		Plain:     t.plain,
-		Logger:    s.log,
-		Changed:   s.onChange,
-	}
-	if t.fallback != "" {
-		c.Fallback = detect.Fallback(detect.New(t.detect, func(detect.Family, detect.Answer) {}))
-	}
-	var err error
-	r.Reader, err = wanip.NewReader(c)
-	return r, err
+	return err
 }
 
 // notify sends a signal without blocking.
@@ -214,10 +154,7 @@ func notify(changed chan<- struct{}) {
 
 // lookUp returns a target with its reader and the current addresses. ok is false if the target does not have the addresses of a site.
 func (s *sites) lookUp(target string) (t siteTarget, r *siteReader, snapshot wanip.Snapshot, ok bool) {
-	s.mu.Lock()
-	t = s.targets[target]
-	r = s.readers[t.source]
-	s.mu.Unlock()
+	t, r = (*cmp.Or(s.targets.Load(), new(map[string]siteTarget)))[target], s.readers.ByTarget()[target]
 	if r == nil {
 		return t, nil, wanip.Snapshot{}, false
 	}
@@ -268,9 +205,7 @@ const firstDetection = 30 * time.Second
 
 // anyNew reports whether a reader that has started less than firstDetection ago has a snapshot that matches.
 func (s *sites) anyNew(matches func(wanip.Snapshot) bool) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, r := range s.readers {
+	for _, r := range s.readers.ByTarget() {
 		if time.Since(r.startedAt) < firstDetection && matches(r.Snapshot(time.Now())) {
 			return true
 		}
@@ -309,11 +244,7 @@ func siteProblems(target string, family wanip.Family, snapshot wanip.Snapshot) [
 	return nil
 }
 
-func (s *sites) targetNames() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Sorted(maps.Keys(s.targets))
-}
+func (s *sites) targetNames() []string { return slices.Sorted(maps.Keys(s.readers.ByTarget())) }
 
 // Describe implements prometheus.Collector.
 func (s *sites) Describe(to chan<- *prometheus.Desc) {
@@ -336,8 +267,8 @@ func (s *sites) Collect(to chan<- prometheus.Metric) {
 				s.collectFamily(to, target, family, snapshot.Of(family))
 			}
 		}
-		to <- prometheus.MustNewConstMetric(s.written, prometheus.GaugeValue, oneIf(snapshot.State.Of(wanip.IPv4).Addr.IsValid()), target)
-		to <- prometheus.MustNewConstMetric(s.clocks, prometheus.GaugeValue, oneIf(snapshot.Clocks != ""), target)
+		to <- prometheus.MustNewConstMetric(s.written, prometheus.GaugeValue, gauge.OneIf(snapshot.State.Of(wanip.IPv4).Addr.IsValid()), target)
+		to <- prometheus.MustNewConstMetric(s.clocks, prometheus.GaugeValue, gauge.OneIf(snapshot.Clocks != ""), target)
 	}
 }
 
@@ -349,17 +280,9 @@ func (s *sites) collectFamily(to chan<- prometheus.Metric, target string, family
 	send := func(d *prometheus.Desc, value float64) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, target, family.String())
 	}
-	send(s.known, oneIf(r.Kind == wanip.Known))
+	send(s.known, gauge.OneIf(r.Kind == wanip.Known))
 	if r.Kind == wanip.Known {
 		send(s.confirmed, float64(r.At.Unix()))
-		send(s.fallback, oneIf(r.Origin == wanip.FromFallback))
+		send(s.fallback, gauge.OneIf(r.Origin == wanip.FromFallback))
 	}
-}
-
-// oneIf returns the value of a metric that is 1 while a condition is true, and otherwise 0.
-func oneIf(condition bool) float64 {
-	if condition {
-		return 1
-	}
-	return 0
 }

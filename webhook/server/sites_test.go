@@ -67,7 +67,11 @@ func TestConfigMapOfSite(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Setenv("POD_NAMESPACE", c.podNamespace)
-			got, err := newSites(c.cluster, slog.New(slog.DiscardHandler), func() {}).targetsOf(targetsWith(c.site))
+			s := newSites(c.cluster, slog.New(slog.DiscardHandler), func() {})
+			got, err := s.targetsOf(targetsWith(c.site))
+			if err == nil && c.wantErr != "" {
+				err = s.Use(t.Context(), targetsWith(c.site))
+			}
 			if c.wantErr != "" {
 				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
 					t.Errorf("got %v, %v; want the error %q", got, err, c.wantErr)
@@ -95,11 +99,11 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.readers) != 2 {
-		t.Errorf("%d readers, want one for each ConfigMap", len(s.readers))
+	if r := s.readers.ByTarget(); r["a"] != r["b"] || r["a"] == r["c"] {
+		t.Errorf("got the readers %v, want one for each ConfigMap", r)
 	}
 
-	reader := s.readers[one]
+	reader := s.readers.ByTarget()["a"]
 	deadline := time.Now().Add(time.Minute)
 	for r, _ := s.Read("a"); !strings.Contains(r.Why, "no ConfigMap dns/one"); r, _ = s.Read("a") {
 		if time.Now().After(deadline) {
@@ -111,7 +115,7 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if err := s.Use(t.Context(), tree.Targets{"a": targetWith(one)}); err != nil {
 		t.Fatal(err)
 	}
-	if s.readers[one] != reader || s.readers[other] != nil {
+	if r := s.readers.ByTarget(); r["a"] != reader || len(r) != 1 {
 		t.Error("the reader in use was replaced, or the unused one was kept")
 	}
 	if site, exists := s.Read("c"); exists {
@@ -137,6 +141,7 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 func TestTheReadingOfASite(t *testing.T) {
 	addr := netip.MustParseAddr
 	v4, v6 := wanip.Reading{Kind: wanip.Known, Addr: addr("8.8.8.8")}, wanip.Reading{Kind: wanip.Known, Addr: addr("2620:fe::2")}
+	only := func(family string) siteTarget { return siteTarget{families: []string{family}} }
 	stale, absent := wanip.Reading{Why: "stale"}, wanip.Reading{Kind: wanip.Absent}
 	state := wanip.State{
 		IPv4: wanip.Finding{Status: wanip.Holding, Addr: addr("8.8.8.8")},
@@ -152,11 +157,11 @@ func TestTheReadingOfASite(t *testing.T) {
 		want, why  string
 		hadOldIPv4 bool
 	}{
-		"both":                          {siteTarget{v4: true, v6: true}, v4, v6, "8.8.8.8, 2620:fe::2", "", true},
-		"both are unknown":              {siteTarget{v4: true, v6: true}, stale, stale, "", "stale", true},
-		"only IPv4 is selected":         {siteTarget{v4: true}, v4, stale, "8.8.8.8", "", true},
-		"only IPv6 is selected":         {siteTarget{v6: true}, stale, v6, "2620:fe::2", "", false},
-		"the selected family is absent": {siteTarget{v6: true}, v4, absent, "", "", false},
+		"both":                          {siteTarget{}, v4, v6, "8.8.8.8, 2620:fe::2", "", true},
+		"both are unknown":              {siteTarget{}, stale, stale, "", "stale", true},
+		"only IPv4 is selected":         {only("ipv4"), v4, stale, "8.8.8.8", "", true},
+		"only IPv6 is selected":         {only("ipv6"), stale, v6, "2620:fe::2", "", false},
+		"the selected family is absent": {only("ipv6"), v4, absent, "", "", false},
 	} {
 		r := readingOf(wanip.Snapshot{IPv4: c.v4, IPv6: c.v6, State: state}, c.target.uses)
 		if r.String() != c.want || r.Why != c.why || r.HasUnknown() != (c.why != "") || slices.Contains(r.Former, "9.9.9.9") != c.hadOldIPv4 {
@@ -203,8 +208,8 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 	}
 
 	var noDetection *tree.Detect
-	if _, last := reload(noDetection); last != other || len(s.readers) != 1 {
-		t.Errorf("%d readers after detection was disabled, want only the one without", len(s.readers))
+	if _, last := reload(noDetection); last != other {
+		t.Error("after detection was disabled, the target does not use the reader without it")
 	}
 }
 

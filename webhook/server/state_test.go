@@ -22,7 +22,7 @@ import (
 func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces int) *Server {
 	t.Helper()
 	s := &Server{log: slog.New(slog.DiscardHandler)}
-	s.targets = targetwatch.New(s.log, func() {})
+	s.targets = targetwatch.New(nil, s.log, func() {})
 	s.checks = s.targets.Checks
 	s.state.Lease = &statelease.Lease{Leases: &leaseClient{leaseServer: leases}, Name: "webhook"}
 	p, err := providerFor(memoryZone(t), func(*view.Config) {})

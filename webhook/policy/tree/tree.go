@@ -17,6 +17,14 @@ type Reading struct {
 	Former []string  // addresses that it has had, also before this process began
 }
 
+// Origin is the object or the host name whose addresses a target follows.
+type Origin struct {
+	Target, Name string
+	Problem      string // why the addresses are unknown, or may be outdated
+	IsPending    bool   // its first reading has not ended
+	IsMinor      bool   // its problem, if it has one, may be normal for some minutes
+}
+
 // Input is what is known now. In the zero value, nothing is.
 type Input struct {
 	Read     func(target string) Reading

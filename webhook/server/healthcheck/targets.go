@@ -1,20 +1,22 @@
 package healthcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"net"
 	"net/netip"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/policy/health"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/server/workers"
 	"github.com/spokedns/spokedns/webhook/stored"
 )
 
@@ -27,7 +29,7 @@ type Targets struct {
 	up       *prometheus.Desc
 
 	mu     sync.Mutex
-	byName map[string]*checkedTarget
+	checks workers.Pool[string, *checkedTarget]
 	saved  State // the health of the addresses before the last restart
 }
 
@@ -36,12 +38,12 @@ type State map[string]map[netip.Addr]health.Tracker
 
 // checkedTarget is a target with a health check.
 type checkedTarget struct {
-	tree.Target
+	*Targets  // its mu guards group
+	every     time.Duration
 	settings  string // identifies what the check tests
 	addresses []netip.Addr
 	probe     probe
 	group     health.Group
-	stop      context.CancelFunc
 }
 
 // New returns Targets that checks nothing yet.
@@ -49,103 +51,54 @@ func New(onChange func()) *Targets {
 	return &Targets{
 		Dial:     new(net.Dialer).DialContext,
 		onChange: onChange,
-		byName:   map[string]*checkedTarget{},
 		up: prometheus.NewDesc("spokedns_target_address_up",
 			"1 while an address of a target passes its health check, 0 while it does not.", []string{"target", "address"}, nil),
 	}
 }
 
-// Use checks the targets of a configuration until ctx ends or Use is called again.
+// Use checks the addresses in Static of some targets until ctx ends or Use is called again.
 func (t *Targets) Use(ctx context.Context, targets tree.Targets) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	added := map[string]*checkedTarget{}
+	keys := map[string]string{}
 	for name, settings := range targets {
-		if settings.Check == nil {
-			continue
-		}
-		isUnchanged := t.byName[name] != nil && reflect.DeepEqual(t.byName[name].Target, settings)
-		if isUnchanged {
-			continue
-		}
-		target, err := t.newTarget(name, settings)
-		if err != nil {
-			return err
-		}
-		added[name] = target
-	}
-
-	for name, target := range t.byName {
-		isRemoved, isReplaced := targets[name].Check == nil, added[name] != nil
-		if isRemoved || isReplaced {
-			target.stop()
-			delete(t.byName, name)
+		if settings.Check != nil {
+			keys[name] = fmt.Sprint(name, settings.Static, *settings.Check)
 		}
 	}
-	for name, target := range added {
-		var targetCtx context.Context
-		targetCtx, target.stop = context.WithCancel(ctx)
-		t.byName[name] = target
-		go t.run(targetCtx, target)
-	}
-	return nil
+	return t.checks.Use(ctx, keys, func(name string) (*checkedTarget, error) { return t.newTarget(name, targets[name]) })
 }
 
-// newTarget returns a target whose checks do not run yet. The caller must hold mu.
+// newTarget returns a target with the known health of its addresses. The caller must hold mu.
 func (t *Targets) newTarget(name string, settings tree.Target) (*checkedTarget, error) {
-	target := &checkedTarget{Target: settings}
-	target.settings = stored.Fingerprint(settings.Check.TCP, settings.Check.HTTPS)
+	check := settings.Check
+	target := &checkedTarget{Targets: t, every: check.Every, settings: stored.Fingerprint(check.TCP, check.HTTPS)}
+	for _, address := range settings.Traits().Values {
+		target.addresses = append(target.addresses, netip.MustParseAddr(address))
+	}
+
+	running := t.checks.ByTarget()
+	previous := running[name]
+	for _, otherName := range slices.Sorted(maps.Keys(running)) { // the target may have been renamed
+		if slices.ContainsFunc(running[otherName].addresses, func(a netip.Addr) bool { return slices.Contains(target.addresses, a) }) {
+			previous = cmp.Or(previous, running[otherName])
+		}
+	}
+	if target.group = (health.Group{Failures: check.Failures}); previous != nil {
+		target.group = previous.group.Reconfigured(target.addresses, check.Failures, previous.settings == target.settings)
+	} else {
+		target.group.Resume(t.saved[name], time.Now())
+	}
 	var err error
-	if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
-		return nil, fmt.Errorf("targets.%s.check: %w", name, err)
-	}
-	for _, text := range settings.Static {
-		addr, err := netip.ParseAddr(text)
-		if err != nil {
-			return nil, fmt.Errorf("targets.%s.static: %w", name, err)
-		}
-		addr = addr.Unmap()
-		if !slices.Contains(target.addresses, addr) {
-			target.addresses = append(target.addresses, addr)
-		}
-	}
-	target.group = t.newGroup(name, target)
-	return target, nil
-}
-
-// predecessorOf returns the running target with a name, or otherwise the first that has one of the addresses, as after a renaming. It
-// returns nil if there is none.
-func (t *Targets) predecessorOf(name string, addresses []netip.Addr) *checkedTarget {
-	if sameName := t.byName[name]; sameName != nil {
-		return sameName
-	}
-	isInCommon := func(a netip.Addr) bool { return slices.Contains(addresses, a) }
-	for _, otherName := range slices.Sorted(maps.Keys(t.byName)) {
-		if other := t.byName[otherName]; slices.ContainsFunc(other.addresses, isInCommon) {
-			return other
-		}
-	}
-	return nil
-}
-
-// newGroup returns the known health of the addresses of a new or changed target: from its predecessor, or from before the restart.
-func (t *Targets) newGroup(name string, target *checkedTarget) health.Group {
-	previous := t.predecessorOf(name, target.addresses)
-	if previous == nil {
-		group := health.Group{Failures: target.Check.Failures}
-		if trackers := t.saved[name]; len(trackers) > 0 {
-			group.Resume(trackers, time.Now())
-		}
-		return group
-	}
-	return previous.group.Reconfigured(target.addresses, target.Check.Failures, previous.settings == target.settings)
+	target.probe, err = newProbe(*check, t.Dial)
+	return target, err
 }
 
 // Results implements tree.Input.Checks.
 func (t *Targets) Results(name string) tree.CheckResults {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if target := t.byName[name]; target != nil {
+	if target := t.checks.ByTarget()[name]; target != nil {
 		return tree.CheckResults{Settings: target.settings, ByAddress: target.group.Results()}
 	}
 	return tree.CheckResults{}
@@ -155,7 +108,7 @@ func (t *Targets) Results(name string) tree.CheckResults {
 func (t *Targets) Release(name string, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if target := t.byName[name]; target != nil {
+	if target := t.checks.ByTarget()[name]; target != nil {
 		target.group.Release(at)
 	}
 }
@@ -165,7 +118,7 @@ func (t *Targets) State() State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := State{}
-	for name, target := range t.byName {
+	for name, target := range t.checks.ByTarget() {
 		if trackers := target.group.Trackers(); len(trackers) > 0 {
 			all[name] = trackers
 		}
@@ -178,27 +131,27 @@ func (t *Targets) Resume(before State) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.saved = before
-	for name, target := range t.byName {
+	for name, target := range t.checks.ByTarget() {
 		target.group.Resume(before[name], time.Now())
 	}
 }
 
-// run checks the addresses of a target until ctx ends.
-func (t *Targets) run(ctx context.Context, target *checkedTarget) {
-	tick := time.NewTicker(target.Check.Every)
+// Work checks the addresses until ctx ends.
+func (c *checkedTarget) Work(ctx context.Context) {
+	tick := time.NewTicker(c.every)
 	defer tick.Stop()
 	for {
-		answers := target.checkAll(ctx)
+		answers := c.checkAll(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 
-		t.mu.Lock()
-		changed := target.group.Record(answers, time.Now())
-		t.mu.Unlock()
+		c.mu.Lock()
+		changed := c.group.Record(answers, time.Now())
+		c.mu.Unlock()
 
 		if changed {
-			t.onChange()
+			c.onChange()
 		}
 		select {
 		case <-ctx.Done():
@@ -211,7 +164,7 @@ func (t *Targets) run(ctx context.Context, target *checkedTarget) {
 // checkAll checks all addresses concurrently.
 func (c *checkedTarget) checkAll(ctx context.Context) map[netip.Addr]error {
 	const minTimeout = time.Second
-	timeout := max(c.Check.Every, minTimeout)
+	timeout := max(c.every, minTimeout)
 	ctx, cancel := context.WithTimeout(ctx, min(timeout, maxTimeout))
 	defer cancel()
 	errs := make([]error, len(c.addresses))
@@ -234,14 +187,10 @@ func (t *Targets) Describe(to chan<- *prometheus.Desc) { to <- t.up }
 func (t *Targets) Collect(to chan<- prometheus.Metric) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(t.byName)) {
-		results := t.byName[name].group.Results()
-		for _, addr := range t.byName[name].addresses {
-			up := 1.0
-			if results[addr.String()].Err != nil {
-				up = 0
-			}
-			to <- prometheus.MustNewConstMetric(t.up, prometheus.GaugeValue, up, name, addr.String())
+	for name, target := range t.checks.ByTarget() {
+		results := target.group.Results()
+		for _, addr := range target.addresses {
+			to <- prometheus.MustNewConstMetric(t.up, prometheus.GaugeValue, gauge.OneIf(results[addr.String()].Err == nil), name, addr.String())
 		}
 	}
 }

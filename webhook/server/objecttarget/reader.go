@@ -21,7 +21,6 @@ type reader struct {
 	api      *listwatch.Client
 	log      *slog.Logger
 	onChange func()
-	stop     context.CancelFunc
 
 	mu      sync.Mutex
 	values  []string // the last canonical addresses, or one host name
@@ -80,8 +79,8 @@ func (o *object) values() []string {
 	return slices.Compact(addresses)
 }
 
-// run watches the object until ctx ends.
-func (r *reader) run(ctx context.Context) {
+// Work watches the object until ctx ends.
+func (r *reader) Work(ctx context.Context) {
 	failed := func(err error, brief bool) {
 		if !brief {
 			r.noteUnreadable(ctx, err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
-	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const (
@@ -227,36 +226,15 @@ func (h *Hosts) Resume(stored Stored) {
 	}
 }
 
-// Problems returns one for each target with a host that cannot be looked up.
-func (h *Hosts) Problems() (all []problem.Problem) {
+// Origins returns the hosts that names need. That of a new load balancer often takes minutes to exist.
+func (h *Hosts) Origins() (all []tree.Origin) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	last := ""
 	for _, host := range h.sorted() {
-		if f := h.byHost[host]; f.Problem != "" && host.Target != last && time.Since(f.askedAt) < reportedFor {
-			message := "target " + host.Target + " has no current address: " + f.Problem
-			all, last = append(all, problem.Problem{Kind: problem.TargetAddressUnknown, Message: message, Cause: f.Problem}), host.Target
+		if f := h.byHost[host]; time.Since(f.askedAt) < reportedFor {
+			isMinor := (len(f.Addresses) == 0 || f.Problem == "") && h.targets.UsesOwn(host.Target)
+			all = append(all, tree.Origin{Target: host.Target, Name: host.Name, Problem: f.Problem, IsMinor: isMinor})
 		}
 	}
 	return all
-}
-
-// Known returns for each target and its first host with a problem, or else its first one, whether that has current addresses. The host name
-// of a new load balancer often takes minutes to exist, so that of an object only counts after it has had addresses.
-func (h *Hosts) Known() map[[2]string]bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	shown := map[string]tree.Host{}
-	for _, host := range h.sorted() {
-		f := h.byHost[host]
-		counts := time.Since(f.askedAt) < reportedFor && (len(f.Addresses) > 0 || !h.targets.UsesOwn(host.Target))
-		if other, isShown := shown[host.Target]; counts && (!isShown || f.Problem != "" && h.byHost[other].Problem == "") {
-			shown[host.Target] = host
-		}
-	}
-	known := map[[2]string]bool{}
-	for _, host := range shown {
-		known[[2]string{host.Target, host.Name}] = h.byHost[host].Problem == ""
-	}
-	return known
 }

@@ -159,8 +159,8 @@ func TestAFamilyWithoutAnAnswerKeepsItsAddresses(t *testing.T) {
 		hosts, addresses := follow(t, "aA b?")
 		addresses()
 		time.Sleep(time.Minute)
-		if got, known := addresses(), fmt.Sprint(hosts.Known()); got != "bA" || known != "map[[lb lb.example.net]:false]" {
-			t.Errorf("got %s and %s", got, known)
+		if got, origins := addresses(), hosts.Origins(); got != "bA" || origins[0].Problem == "" || origins[0].IsMinor {
+			t.Errorf("got %s and %v", got, origins)
 		}
 	})
 }
@@ -172,12 +172,12 @@ func TestAFailedLookupKeepsTheAddressesAcrossARestart(t *testing.T) {
 		time.Sleep(time.Minute)
 		restarted, afterRestart := follow(t, "")
 		restarted.Resume(hosts.Stored())
-		if addresses() != "ab" || afterRestart() != "ab" || !strings.Contains(fmt.Sprint(restarted.Problems()), "cannot be looked up: timeout") {
-			t.Errorf("got %s, then %s, and %v", addresses(), afterRestart(), restarted.Problems())
+		if addresses() != "ab" || afterRestart() != "ab" || !strings.Contains(fmt.Sprint(restarted.Origins()), "cannot be looked up: timeout") {
+			t.Errorf("got %s, then %s, and %v", addresses(), afterRestart(), restarted.Origins())
 		}
 		time.Sleep(3 * time.Hour)
 		hosts.Use(t.Context(), nil)
-		if problems := restarted.Problems(); len(problems) > 0 || len(hosts.Stored()) > 0 {
+		if problems := restarted.Origins(); len(problems) > 0 || len(hosts.Stored()) > 0 {
 			t.Errorf("a host that no name needs has %v and %v", problems, hosts.Stored())
 		}
 	})

@@ -12,8 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
+	"github.com/spokedns/spokedns/webhook/server/objecttarget"
 	"github.com/spokedns/spokedns/webhook/server/resolver"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
@@ -27,13 +32,13 @@ type Source interface {
 	Use(ctx context.Context, targets tree.Targets) error
 	// Read returns what a target has now. ok is false for one of another kind.
 	Read(target string) (r tree.Reading, ok bool)
-	Problems() []problem.Problem
 }
 
 // Watcher has the targets of the configuration in use. It is safe for concurrent use. Its exported fields may be changed before Use.
 type Watcher struct {
 	Sources []Source
-	Checks  *healthcheck.Targets // nil: none are run
+	Objects *objecttarget.Targets // one of Sources
+	Checks  *healthcheck.Targets  // nil: none are run
 	Hosts   *resolver.Hosts
 
 	log        *slog.Logger
@@ -58,9 +63,11 @@ type State struct {
 }
 
 // New returns a Watcher without targets. It calls onChange after a target has changed, which must not call the Watcher.
-func New(log *slog.Logger, onChange func()) *Watcher {
+func New(cluster *rest.Config, log *slog.Logger, onChange func()) *Watcher {
 	w := &Watcher{log: log, onChange: onChange, wake: make(chan struct{}, 1), stop: func() {}, released: map[string]time.Time{}}
 	w.Checks, w.Hosts, w.tree = healthcheck.New(w.Changed), resolver.New(w.Changed), tree.New(nil, tree.Input{}, nil)
+	w.Objects = objecttarget.New(cluster, log, w.Changed)
+	w.Sources = []Source{w.Objects}
 	return w
 }
 
@@ -201,9 +208,13 @@ func (w *Watcher) logFailures() {
 // Problems returns what is wrong with the targets now.
 func (w *Watcher) Problems() []problem.Problem {
 	t := w.Tree()
-	all := w.Hosts.Problems()
-	for _, s := range w.Sources {
-		all = append(all, s.Problems()...)
+	var all []problem.Problem
+	last := ""
+	for _, o := range w.origins() {
+		if o.Problem != "" && o.Target != last {
+			message := "target " + o.Target + " has no current address: " + o.Problem
+			all, last = append(all, problem.Problem{Kind: problem.TargetAddressUnknown, Message: message, Cause: o.Problem}), o.Target
+		}
 	}
 	for target, f := range failuresIn(t) {
 		p := problem.Problem{Kind: problem.HealthCheckFails, Message: f.Text, Cause: f.Text}
@@ -218,6 +229,36 @@ func (w *Watcher) Problems() []problem.Problem {
 		}
 	}
 	return all
+}
+
+func (w *Watcher) origins() []tree.Origin { return append(w.Objects.Origins(), w.Hosts.Origins()...) }
+
+// Ready returns an error while the first attempt to read the object of a target runs.
+func (w *Watcher) Ready() error {
+	for _, o := range w.Objects.Origins() {
+		if o.IsPending {
+			return errors.New("the object of target " + o.Target + " has not been read yet")
+		}
+	}
+	return nil
+}
+
+func knownMetric() *prometheus.Desc {
+	return prometheus.NewDesc("spokedns_target_address_known",
+		"1 while the Service, Gateway or host name that a target follows has a current address.", []string{"target", "object"}, nil)
+}
+
+// Describe implements prometheus.Collector.
+func (w *Watcher) Describe(to chan<- *prometheus.Desc) { to <- knownMetric() }
+
+// Collect implements prometheus.Collector.
+func (w *Watcher) Collect(to chan<- prometheus.Metric) {
+	known := knownMetric()
+	for _, o := range w.origins() {
+		if !o.IsMinor {
+			to <- prometheus.MustNewConstMetric(known, prometheus.GaugeValue, gauge.OneIf(o.Problem == "" && !o.IsPending), o.Target, o.Name)
+		}
+	}
 }
 
 // Delayed returns the targets that work again, and may still wait for their return.

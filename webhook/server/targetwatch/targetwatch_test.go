@@ -22,7 +22,7 @@ func TestAMemberIsReportedUntilAUserEndsItsDelay(t *testing.T) {
 		var logged bytes.Buffer
 		var isDown atomic.Bool
 		var changes atomic.Int32
-		w := targetwatch.New(slog.New(slog.NewTextHandler(&logged, nil)), func() { changes.Add(1) })
+		w := targetwatch.New(nil, slog.New(slog.NewTextHandler(&logged, nil)), func() { changes.Add(1) })
 		w.Checks.Dial = func(context.Context, string, string) (net.Conn, error) {
 			if isDown.Load() {
 				return nil, errors.New("refused")
