@@ -16,6 +16,7 @@ func TestCombinedTargets(t *testing.T) {
 			"a correct setup is quiet":                 combinedTargetsAreQuiet,
 			"names leave a line whose check fails":     namesLeaveALineWhoseCheckFails,
 			"names leave a line that is reported down": namesLeaveALineThatIsReportedDown,
+			"a user ends the return delay":             aUserEndsTheReturnDelay,
 			"a shared name follows the line":           aSharedNameFollowsTheLine,
 			"names follow a host name":                 namesFollowAHostName,
 			"bad answers are not published":            badAnswersAreNotPublished,

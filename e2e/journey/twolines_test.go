@@ -1,6 +1,9 @@
 package journey_test
 
 import (
+	"context"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -51,6 +54,38 @@ both: {all: [fiber, lte]}`,
 	dns.answersNow("both", "A", fiber4)
 	dns.answersNow("mapped", "A", mapped4)
 	s.checkRunning()
+}
+
+// All of this works while external-dns is down.
+func aUserEndsTheReturnDelay(t *testing.T, network stack.IsolatedNetwork) {
+	const fiber4, lte4 = "81.2.69.15", "81.2.69.16"
+	s := newFaultySite(t)
+	dns := bind(s)
+	s.allow("spokedns-webhook", `
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  - {apiGroups: [""], resources: [events], verbs: [create]}`)
+	fiber := s.connectLine(network, fiber4)
+	s.apply(ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}})
+	leader := s.startPod(podName, s.combining(`
+fiber: {static: [`+fiber4+`], check: `+lineCheck+`}
+lte: {static: [`+lte4+`]}
+online: {first: [fiber, lte]}`, [2]string{"*", "online"}))
+	dns.answers("shop", "A", fiber4)
+	leader.dns.Stop()
+
+	fiber.cut()
+	dns.answers("shop", "A", lte4)
+	if out, err := s.confirm(s.shared.identity.webhook, nil, "--target=fiber"); err == nil || !strings.Contains(out, "These do: none") {
+		t.Errorf("while the line is down, got %v:\n%s", err, out)
+	}
+	fiber.repair()
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
+		if out, err := s.confirm(s.shared.identity.webhook, nil, "--target=fiber"); err != nil {
+			return fmt.Errorf("%w:\n%s", err, out)
+		}
+		return nil
+	}))
+	dns.answers("shop", "A", fiber4)
 }
 
 // Three lines have their own ConfigMaps. The second one is behind carrier-grade NAT.
