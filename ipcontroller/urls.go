@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/internal/updateurl"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
@@ -59,10 +60,7 @@ func (p *controller) urlChecked(secret string, previous, current updateurl.Statu
 		return
 	}
 	if isFailure || previous.State.IsFailure() {
-		select {
-		case p.urlChanged <- struct{}{}:
-		default:
-		}
+		sleep.Wake(p.urlChanged)
 	}
 	log := p.log.Info
 	if isFailure {

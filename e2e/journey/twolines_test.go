@@ -75,7 +75,7 @@ online: {first: [fiber, lte]}`, [2]string{"*", "online"}))
 
 	fiber.cut()
 	dns.answers("shop", "A", lte4)
-	if out, err := s.confirm(s.shared.identity.webhook, nil, "--target=fiber"); err == nil || !strings.Contains(out, "These do: none") {
+	if out, err := s.confirm(s.shared.identity.webhook, nil, "--target=fiber"); err == nil || !strings.Contains(out, "Waiting now: none") {
 		t.Errorf("while the line is down, got %v:\n%s", err, out)
 	}
 	fiber.repair()

@@ -15,3 +15,11 @@ func For(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// Wake ends the sleep of the goroutine that receives from a channel with room for one signal. It does not block.
+func Wake(signals chan<- struct{}) {
+	select {
+	case signals <- struct{}{}:
+	default: // the last signal has not been received yet
+	}
+}

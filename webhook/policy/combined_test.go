@@ -37,6 +37,7 @@ func combinedFacts(c policy.Config) *tree.Tree {
 		"mixed.example.net":   {Addresses: []string{"10.0.0.7", "203.0.113.7"}},
 		"dual.example.net":    {Addresses: []string{"10.0.0.7", "2001:db8::7"}},
 		"loop.example.net":    {Addresses: []string{"203.0.113.7"}, Aliases: []string{wwwHost}},
+		"half.example.net":    {Addresses: []string{"2001:db8::7"}, IsCurrent: true, Unanswered: [2]bool{tree.IPv4: true}},
 		"broken.example.net":  {Problem: "SERVFAIL"},
 	}
 	return tree.New(c.Targets, tree.Input{Lookups: answers, Now: time.Now()}, nil)
@@ -53,6 +54,7 @@ func TestCombinedTargets(t *testing.T) {
 		"a host name":              {resolve, "public", "lb.example.net", "203.0.113.7 2001:db8::7", "those of lb.example.net"},
 		"an address":               {resolve, "public", "10.0.0.1", "10.0.0.1", "rewrite to t"},
 		"a failed lookup":          {resolve, "public", "broken.example.net", existing, "is unknown: SERVFAIL"},
+		"no answer for IPv4":       {resolve, "public", "half.example.net", existing + " 2001:db8::7", "no answer for one address family"},
 		"a private answer":         {resolve, "outside", "private.example.net", existing, "DNS answers with 10.0.0.7"},
 		"a partly private answer":  {resolve, "outside", "mixed.example.net", "203.0.113.7", "DNS answers with 10.0.0.7"},
 		"a private answer, inside": {resolve, "internal", "private.example.net", "10.0.0.7", "rewrite to t"},

@@ -127,6 +127,8 @@ type Facts struct {
 	Claims claim.Facts
 	// Targets is the state of the targets. nil: nothing is known but their settings.
 	Targets *tree.Tree
+	// AcceptsEditedTargets lets these rules use the targets of a later configuration.
+	AcceptsEditedTargets bool
 	// WithoutAddress are the hosts that objects without an address request, sorted. They are decided even if they have no endpoint.
 	// A name that is published and rewritten stays so while its object waits for an address.
 	WithoutAddress []string

@@ -43,7 +43,8 @@ func (r *run) node(a *answer) *tree.Node {
 	if r.facts.Targets == nil || !a.canChange() {
 		return a.target
 	}
-	if n := r.facts.Targets.Node(a.name); n.HasSettingsOf(a.target) {
+	n := r.facts.Targets.Node(a.name)
+	if n.HasSettingsOf(a.target) || n != nil && r.facts.AcceptsEditedTargets && n.NeedsOwn() == a.usesOwn() {
 		return n
 	}
 	return nil

@@ -56,7 +56,7 @@ func NewOnCopies(
 	s.background = ctx
 	s.opener.AssumeEmpty = zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
-	s.targets.Checks, s.targets.Hosts.IsDirect = nil, true
+	s.targets.SkipsChecks, s.targets.Hosts.IsDirect = true, true
 	if zones.Lookup != nil {
 		s.targets.Hosts.Lookup = zones.Lookup
 	}

@@ -46,7 +46,7 @@ func (s *Server) moveRecords(ctx context.Context) error {
 			"configuration; external-dns updates those it owns at its next synchronization", "records", moved.Left)
 	}
 	if moved.Put {
-		s.log.WarnContext(ctx, "a target's address changes too often, so its records are updated within a minute")
+		s.log.WarnContext(ctx, "a target's address changes too often, so its records are updated within a minute; doctor names the target")
 	}
 	switch {
 	case err != nil:

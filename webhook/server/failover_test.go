@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/extdns"
@@ -57,7 +58,7 @@ func newSiteServer(t *testing.T) *siteServer {
 	s := &siteServer{backend: &failingBackend{Backend: memoryZone(t)}}
 	s.address.Store(oldAddress)
 	s.Server = &Server{log: slog.New(slog.NewTextHandler(&s.logged, nil)), targetChanged: make(chan struct{}, 1)}
-	s.targets = targetwatch.New(nil, s.log, func() { notify(s.targetChanged) })
+	s.targets = targetwatch.New(nil, s.log, func() { sleep.Wake(s.targetChanged) })
 	s.targets.Sources = []targetwatch.Source{siteSource{address: &s.address}}
 	targets := tree.Targets{"site": {WANIP: &tree.WANIP{Name: "wan"}}}
 	if err := s.targets.Use(t.Context(), targets); err != nil {
@@ -210,6 +211,19 @@ func TestFailoverIsLimited(t *testing.T) {
 		s.expectRecord(t, "9.9.9.7")
 		if s.moveTo(newAddress); s.backend.attempts != burst+1 {
 			t.Errorf("the record was changed %d times a minute later, want once", s.backend.attempts-burst)
+		}
+	})
+}
+
+func TestTheLimitAlsoAppliesWhileChangesFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSiteServer(t)
+		s.backend.failures = 100
+		for i := range 9 {
+			s.moveTo(fmt.Sprint("9.9.9.", i))
+		}
+		if s.backend.attempts != 3 {
+			t.Errorf("got %d attempts, want 3", s.backend.attempts)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy/health"
@@ -34,7 +35,7 @@ func (s *Server) updateReadinessWatch(f *config.File) error {
 
 // signalReadiness updates shared names at once, and starts a synchronization of external-dns.
 func (s *Server) signalReadiness() {
-	notify(s.servingChanged)
+	sleep.Wake(s.servingChanged)
 	s.watcher.Stir() // wakes the waiting request of external-dns
 }
 

@@ -27,7 +27,7 @@ type Network struct {
 // of external-dns. After ctx has ended, the caller calls stop.
 func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (protocol http.Handler, stop func(), err error) {
 	s.opener.Replace = network.Backend
-	s.checks.Dial, s.targets.Hosts.Lookup = network.Dial, network.Lookup
+	s.targets.Checks.Dial, s.targets.Hosts.Lookup = network.Dial, network.Lookup
 	s.idleWaitPerRecord = network.IdleWaitPerRecord
 	const noPagesAddress, noPassword = "", ""
 	stop, err = s.start(ctx, f, nil, noPagesAddress)

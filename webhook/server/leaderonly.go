@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -55,7 +56,7 @@ func (l leaderOnly) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Change
 		return err
 	}
 	defer done()
-	defer notify(l.targetChanged) // a failover has missed the records that these changes create with a former address
+	defer sleep.Wake(l.targetChanged) // a failover has missed the records that these changes create with a former address
 	return l.Current().ApplyParts(inTerm, parts)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/program"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource/follow"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -29,7 +30,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/server/confirmation"
 	"github.com/spokedns/spokedns/webhook/server/events"
-	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/ready"
 	"github.com/spokedns/spokedns/webhook/server/targetwatch"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -55,7 +55,6 @@ type Server struct {
 	clusterID         *clusterid.Reader
 	sites             *sites
 	targets           *targetwatch.Watcher
-	checks            *healthcheck.Targets           // those of targets, also if that runs none
 	readyServices     atomic.Pointer[ready.Services] // nil: no rule has ready: true
 	servingChanged    chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
 	targetChanged     chan struct{}                  // has an element after a target has changed
@@ -122,8 +121,8 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	}
 	s.views.Store(new(view.Switch))
 	s.certificates = newCertificates(s.Configuration)
-	s.targets = targetwatch.New(api, log, func() { notify(s.targetChanged) })
-	s.sites, s.checks = newSites(api, log, s.targets.Changed), s.targets.Checks
+	s.targets = targetwatch.New(api, log, func() { sleep.Wake(s.targetChanged) })
+	s.sites = newSites(api, log, s.targets.Changed)
 	s.targets.Sources = append(s.targets.Sources, s.sites)
 
 	registry.MustRegister(
@@ -133,7 +132,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 			Name: "spokedns_build_info", Help: "Always 1; the version is the label.",
 			ConstLabels: prometheus.Labels{"version": in.ProgramVersion},
 		}, func() float64 { return 1 }),
-		s.sites, s.checks, s.targets, s.certificates, s.leadership.leaderMetric(),
+		s.sites, s.targets.Checks, s.targets, s.certificates, s.leadership.leaderMetric(),
 		newProblemMetric(s.Problems, s.Configuration),
 	)
 	if api == nil {
@@ -298,7 +297,7 @@ func (s *Server) newProvider(
 		DeleteAfter:    f.Rails.DeleteAfter,
 		KeepAddresses:  f.Rails.KeepAddresses,
 		LeaveOutAfter:  f.Rails.LeaveOutAfter,
-		SharingChanged: func() { notify(s.servingChanged) },
+		SharingChanged: func() { sleep.Wake(s.servingChanged) },
 		Log:            slog.New(scopedLog{s.log.Handler(), s.scope}),
 		Metrics:        s.metrics,
 		Places:         map[string]string{},

@@ -144,14 +144,6 @@ func (s *sites) Use(ctx context.Context, all tree.Targets) error {
 	return err
 }
 
-// notify sends a signal without blocking.
-func notify(changed chan<- struct{}) {
-	select {
-	case changed <- struct{}{}:
-	default: // the last signal has not been received yet
-	}
-}
-
 // lookUp returns a target with its reader and the current addresses. ok is false if the target does not have the addresses of a site.
 func (s *sites) lookUp(target string) (t siteTarget, r *siteReader, snapshot wanip.Snapshot, ok bool) {
 	t, r = (*cmp.Or(s.targets.Load(), new(map[string]siteTarget)))[target], s.readers.ByTarget()[target]

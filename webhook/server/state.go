@@ -25,7 +25,7 @@ import (
 // storedParts lists all state in the Lease. docs/design lists what else protects names, and where that is stored. The caller must hold mu.
 func (s *Server) storedParts(p *view.Provider, backends []backendkind.Opened) []stored.Part {
 	return append(p.StoredState(),
-		stored.Of("targets", s.checks.State, s.checks.Resume, stored.NewStandby),
+		stored.Of("targets", s.targets.Checks.State, s.targets.Checks.Resume, stored.NewStandby),
 		stored.Of("combinedTargets", s.targets.State, s.targets.Resume, stored.NewStandby, stored.Plan),
 		stored.Of("releasedTargets", s.targets.Released, s.targets.Release, stored.Standby),
 		stored.Of("backends", func() statesByKind { return backendStates(backends) }, func(all statesByKind) { s.resumeBackends(backends, all) }),

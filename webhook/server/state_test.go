@@ -23,7 +23,6 @@ func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces in
 	t.Helper()
 	s := &Server{log: slog.New(slog.DiscardHandler)}
 	s.targets = targetwatch.New(nil, s.log, func() {})
-	s.checks = s.targets.Checks
 	s.state.Lease = &statelease.Lease{Leases: &leaseClient{leaseServer: leases}, Name: "webhook"}
 	p, err := providerFor(memoryZone(t), func(*view.Config) {})
 	if err != nil {

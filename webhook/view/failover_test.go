@@ -264,21 +264,12 @@ func TestNoFailoverBeforeTheFirstAdjust(t *testing.T) {
 func TestTheLimitIsForEachTargetAndPostponedChangesAreMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		addresses := map[string]string{"site": "8.8.8.0", "other": "9.9.9.0"}
-		s := atSite(&wan{})
-		s.targets["other"] = tree.Target{WANIP: &tree.WANIP{Name: "other"}}
-		s.views[0].Rules[0] = policy.Rule{Match: policy.Match{Hosts: []string{"other.example.org"}}, Action: policy.Rewrite, Target: "other"}
 		var last *tree.Tree
-		change := s.change
-		s.change = func(c *view.Config) {
-			change(c)
-			read := func(target string) tree.Reading {
-				return tree.Reading{Value: tree.ValueOf([]string{addresses[target]})}
-			}
-			c.Targets = func() *tree.Tree {
-				last = tree.New(s.targets, tree.Input{Read: read}, last)
-				return last
-			}
+		read := func(target string) tree.Reading {
+			return tree.Reading{Value: tree.ValueOf([]string{addresses[target]})}
 		}
+		s := withTargets(tree.Targets{"site": {WANIP: &tree.WANIP{}}, "other": {WANIP: &tree.WANIP{Name: "other"}}}, &last, read)
+		s.views[0].Rules[0] = policy.Rule{Match: policy.Match{Hosts: []string{"other.example.org"}}, Action: policy.Rewrite, Target: "other"}
 		r := start(t, s)
 		r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"), a("other.example.org", "10.0.0.1"))
 		for i, want := range []immediate.Moved{{Records: 1}, {Records: 1}, {Records: 1}, {Put: true}, {Put: true}} {
@@ -301,6 +292,58 @@ func TestTheLimitIsForEachTargetAndPostponedChangesAreMade(t *testing.T) {
 		if notes := fmt.Sprint(r.Notes()); strings.Contains(notes, "often") {
 			t.Errorf("the notes are still %s", notes)
 		}
+	})
+}
+
+// withTargets returns a setup in which the names follow the target "site", and whose sources have what read returns.
+func withTargets(targets tree.Targets, last **tree.Tree, read func(target string) tree.Reading) setup {
+	s := atSite(&wan{})
+	s.targets = targets
+	change := s.change
+	s.change = func(c *view.Config) {
+		change(c)
+		c.Targets = func() *tree.Tree {
+			*last = tree.New(targets, tree.Input{Read: read, Now: time.Now()}, *last)
+			return *last
+		}
+	}
+	return s
+}
+
+func TestAnEditedTargetStillFailsOver(t *testing.T) {
+	var last *tree.Tree
+	down := ""
+	lines := func(members ...string) setup {
+		return withTargets(tree.Targets{
+			"site": {First: members}, "fiber": {WANIP: &tree.WANIP{}}, "lte": {Static: []string{"9.9.9.9"}}, "sat": {Static: []string{"9.9.9.1"}},
+		}, &last, func(string) tree.Reading {
+			return tree.Reading{Value: tree.ValueOf([]string{"8.8.8.8"}), Down: [2]string{down}}
+		})
+	}
+	dns := newExternalDNS(t, lines("fiber", "lte"), externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+	dns.rig.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
+	dns.configure(t, lines("fiber", "lte", "sat"))
+	dns.rig.failOver(t)
+	down = "no connection"
+	dns.rig.failOver(t)
+	check(t, "published records", dns.rig.addresses(t), "www.example.org A 9.9.9.9")
+}
+
+func TestAPostponedChangeOutlastsTheMemoryOfItsTarget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var last *tree.Tree
+		changes := 0
+		r := start(t, withTargets(tree.Targets{"site": {WANIP: &tree.WANIP{}}}, &last, func(string) tree.Reading {
+			return tree.Reading{Value: tree.ValueOf([]string{fmt.Sprint("8.8.8.", changes)})}
+		}))
+		r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
+		for range 100 {
+			changes++
+			r.failOver(t)
+		}
+		time.Sleep(time.Minute)
+		r.failOver(t)
+		check(t, "published records", r.addresses(t), "www.example.org A 8.8.8.100")
 	})
 }
 

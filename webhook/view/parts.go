@@ -120,7 +120,8 @@ func (p *Provider) connectRequests() {
 func (p *Provider) connectBackground() {
 	c := &p.config
 	p.immediate = &immediate.Provider{
-		Zones: p.zones, Rules: c.Policy, Gate: p.gate.carryOut, Facts: p.facts.withoutZones, AddZones: p.facts.addZones, Targets: p.facts.targets,
+		Zones: p.zones, Rules: c.Policy, Gate: p.gate.carryOut, Facts: p.facts.withoutZones, AddZones: p.facts.addZones,
+		Targets: p.facts.targets, Objects: p.facts.objects,
 		Followers:      func() *immediate.Followers { return p.results.current().followers },
 		SynchronizedAt: func() time.Time { return p.synchronization.CompleteListing(time.Now()) },
 		// A DNS service that decides in which form it stores a record is only asked in an Adjust.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+	"github.com/spokedns/spokedns/webhook/policy/tree/treetest"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -190,6 +192,34 @@ func TestAPostponedAddressIsPublishedWithoutExternalDNS(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 		}
+	})
+}
+
+func TestANewAddressOfATargetBuildsOnThatOfAnObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var last *tree.Tree
+		prefix := "2001:db8:1::1"
+		s := one()
+		s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hosts"}}
+		s.targets = tree.Targets{"hosts": {HostPart: &tree.HostPart{Prefix: "site"}}, "site": {WANIP: &tree.WANIP{}}}
+		in := withReaddressingSetup(t, s)
+		s.change = func(c *view.Config) {
+			in.enableReaddressing(c)
+			c.Targets = func() *tree.Tree {
+				last = treetest.Reading(s.targets, tree.Reading{Value: tree.ValueOf([]string{prefix})}, last)
+				return last
+			}
+		}
+		in.configure(t, s)
+		www := in.ingress("www", "www.example.org", "fd00::80")
+		www.endpoints[0].RecordType = "AAAA"
+		in.setObjects([]object{www})
+		in.synchronize(t)
+		in.updateObjects([]object{in.ingress("www", "www.example.org", "fd00::81")})
+		in.readdress(t)
+		prefix = "2001:db8:2::1"
+		in.rig.failOver(t)
+		check(t, "published records", in.rig.addresses(t), "www.example.org AAAA 2001:db8:2::81")
 	})
 }
 

@@ -35,8 +35,7 @@ func (p *Provider) Readdress(ctx context.Context) (immediate.Moved, error) {
 	if !c.Failover || c.Changes == nil || c.Claims == nil || c.Claims.Synced() != nil || c.Registry.IgnoresZones() {
 		return immediate.Moved{}, nil
 	}
-	changes := c.Changes()
-	return p.updater.FollowObjects(ctx, p.immediate, changes, c.Claims.Snapshot())
+	return p.updater.FollowObjects(ctx, p.immediate, c.Changes())
 }
 
 func (p *Provider) failoverProblems() []problem.Problem {
@@ -47,7 +46,7 @@ func (p *Provider) failoverProblems() []problem.Problem {
 // standIn implements share.HeartbeatMonitor.StandIn: it says whether this cluster serves its shared names while external-dns is down.
 func (p *Provider) standIn(zone *zones.Content, snapshot *zones.Snapshot) func(host string) (share.Policy, bool) {
 	v := zone.View
-	forecast := p.updater.Ahead(p.immediate, p.facts.objects(), v.Name, snapshot)
+	forecast := p.updater.Ahead(p.immediate, v.Name, snapshot)
 	if forecast == nil {
 		return nil
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/internal/authority"
 	"github.com/spokedns/spokedns/corednsconfig/internal/rotation"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Options configure a Registry.
@@ -194,10 +195,7 @@ func (r *Registry) Leave(ctx context.Context, cluster string) error {
 		return next, nil
 	})
 	if wasMember {
-		select {
-		case r.changed <- struct{}{}:
-		default: // a synchronization is already requested
-		}
+		sleep.Wake(r.changed)
 	}
 	return err
 }

@@ -81,10 +81,7 @@ func (c *Caller) Status() Status { return c.findings.Load().status() }
 
 // Wake makes the Caller check soon whether a call is due. It does not block.
 func (c *Caller) Wake() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	sleep.Wake(c.wake)
 }
 
 // Run calls the URL whenever that is due, until ctx ends. It completes a call that has started.

@@ -41,7 +41,7 @@ spokedns explain, and also needs permission to get and update its Lease.`
 // command contains the flags of the command.
 type command struct {
 	FromNamespace *string       `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
-	Target        *string       `env:"-" placeholder:"NAME" help:"Instead of confirming names, end the return delay of this target, which works again."`
+	Target        *string       `env:"-" placeholder:"NAME" help:"Instead of confirming names, end the return delay of this target, without asking."`
 	Yes           bool          `short:"y" env:"-" help:"Do not ask."`
 	Output        string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json. With json, the names are only listed."`
 	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait for external-dns's next synchronization, and then until the webhook has released the names."`
@@ -120,7 +120,7 @@ func (c *command) endDelay(ctx context.Context, target string, stdout io.Writer)
 		return err
 	}
 	if !slices.Contains(listed.Delayed, target) {
-		return fmt.Errorf("--target: %q: must be a target that works again and waits for its return. These do: %s",
+		return fmt.Errorf("--target: %q: must be a target that was down, works again, and waits for its return. Waiting now: %s",
 			target, cmp.Or(strings.Join(listed.Delayed, ", "), "none"))
 	}
 	store, err := c.openLease(ctx, listed.Lease)

@@ -107,6 +107,8 @@ func stateOf(m *Node, v *Value, isUsed, serves bool) string {
 		return "is down (" + m.why + ")"
 	case m.state == health.Unknown && isUsed:
 		return "is not known to work, and stays in use until it is known to be down"
+	case !m.IsProven() && !isUsed && m.memory.HasPassed == [2]bool{} && len(m.unchecked) > 0 && m.results[m.unchecked[0]].Last == health.Down:
+		return fmt.Sprintf("is not known to work (its health check has never succeeded with these settings: %v)", m.results[m.unchecked[0]].Err)
 	case m.state == health.Unknown, m.isUnproven && !isUsed:
 		return "is not known to work"
 	case isUsed && v.isEmpty():
@@ -125,18 +127,17 @@ func stateOf(m *Node, v *Value, isUsed, serves bool) string {
 func (d *describer) addCheck(n *Node) {
 	all := n.kind.derive(n, d.query)
 	chosen := n.passing(all, d.query)
-	hasPassing := slices.ContainsFunc(n.unchecked, func(address string) bool { return n.results[address].Last == health.Up })
 	for i := range all.Families {
 		allowed := d.allowed(&all, i)
-		if len(allowed) < 2 && (hasPassing || !d.isMember) { // its result changes nothing, and many pods have no IPv6
+		if i == IPv6 && len(allowed) < 2 && len(all.Families[IPv4].Addresses) > 0 { // it cannot be removed, and many pods have no IPv6
 			continue
 		}
 		var failing []string
 		for _, address := range allowed {
 			switch r := n.results[address]; {
-			case r.Err != nil && r.State(d.TTL) == health.Unknown:
+			case r.Last == health.Down && (!n.memory.HasPassed[i] || r.State(d.TTL) == health.Unknown && len(allowed) > 1):
 				failing = append(failing, fmt.Sprintf("%s (%v; the check has never succeeded, so it changes nothing)", address, r.Err))
-			case r.Err != nil || r.State(d.TTL) == health.Down:
+			case r.Last == health.Down || r.State(d.TTL) == health.Down:
 				failing = append(failing, fmt.Sprintf("%s (%v)", address, cmp.Or[any](r.Err, "it has not passed since it failed")))
 			case r.State(d.TTL) == health.Recovering && !slices.Contains(chosen.Families[i].Addresses, address):
 				d.fail(n, address+" of target "+n.name+" passes its health check again. "+
@@ -145,6 +146,8 @@ func (d *describer) addCheck(n *Node) {
 		}
 		switch text := "the health check of target " + n.name + " fails for " + strings.Join(failing, ", "); {
 		case len(failing) == 0:
+		case !n.memory.HasPassed[i]:
+			d.fail(n, text)
 		case len(failing) == len(allowed):
 			d.fail(n, text+": no address responds, so the published addresses are kept")
 		default:

@@ -26,11 +26,10 @@ func (f First) warn(v validation) {
 
 // choose returns the members up to the first one that has an address for every object.
 func (First) choose(n *Node, usable, former []*Node) []*Node {
-	if len(usable) == 0 {
-		usable = n.membersWhere((*Node).works)
-	}
-	if len(usable) == 0 {
-		usable = former
+	for _, reserve := range [][]*Node{n.membersWhere((*Node).IsProven), n.membersWhere((*Node).works), former} {
+		if len(usable) == 0 {
+			usable = reserve
+		}
 	}
 	if i := slices.IndexFunc(usable, func(m *Node) bool { return !m.usesOwn }); i >= 0 {
 		return usable[:i+1]

@@ -122,6 +122,9 @@ func (l law) run(t *testing.T, x subject) {
 			}
 			got, published[name] = append(got, strings.Join(v.All(), " ")), v.All()
 		}
+		if alone := tree.Describe(s.state.Node("x"), tree.Question{}); strings.Contains(events, "=fails") && alone.Failures == nil {
+			t.Errorf("after %q, the target alone has no failure", events)
+		}
 		said := tree.Describe(s.node, tree.Question{Own: strings.Fields(x.own), Published: published["t"]})
 		if text := strings.Join(got, " | ") + map[bool]string{true: " !"}[said.Failures != nil]; text != want {
 			t.Fatalf("after %q: got %q, want %q; %s", strings.TrimSpace(events), text, want, said.Text)
@@ -138,6 +141,23 @@ func TestANameDoesNotLeaveAWorkingMemberForAnUnprovenOne(t *testing.T) {
 		}
 		if s.step(t, fiber+"=passes"); !strings.Contains(s.answer(""), fiber) {
 			t.Errorf("%s: got %s after a pass", target.Describe(), s.answer(""))
+		}
+	}
+}
+
+func TestAnUnprovenMemberOnlyStandsInForAnEarlierChoice(t *testing.T) {
+	const stored = `{"t": {"chosen": ["lte"], "began": "2026-01-01T00:00:00Z"}, "checked": {}, "lte": {}}`
+	for memory, steps := range map[string][][2]string{
+		stored: {{"checked=" + fiber + " " + fiber + "=fails lte=" + lte, lte}, {"lte=" + two, two}, {"lte=down", fiber}, {"lte=" + lte, lte}},
+		"null": {{"lte=" + lte, lte}, {"1s checked=" + fiber + " " + fiber + "=fails", fiber}, {"1h", fiber}},
+	} {
+		s := newSite(tree.Target{First: []string{"checked", "lte"}}, nil)
+		s.stored = []byte(memory)
+		for _, step := range steps {
+			s.step(t, step[0])
+			if s.published = nil; s.answer("") != step[1] {
+				t.Errorf("after %s: got %s", step[0], s.answer(""))
+			}
 		}
 	}
 }

@@ -53,12 +53,12 @@ func (n *Node) decide(in *Input) {
 	all, alone := n.kind.derive(n, query{isMember: true}), n.kind.derive(n, query{})
 	n.unchecked, n.current = slices.Concat(all.Families[IPv4].Addresses, all.Families[IPv6].Addresses), alone.All()
 
-	wasOut := n.memory.Health != nil && n.memory.Health.State(in.Now, time.Time{}, 0) != health.Up
+	last := cmp.Or(n.memory.Health, &health.Tracker{}).State(in.Now, time.Time{}, 0)
 	switch {
 	case !n.hasCheck || len(n.unchecked) == 0:
 	case in.Checks != nil:
-		n.check(&all, in.Checks(n.name), wasOut)
-	case n.works() && wasOut && n.memory.Health.State(in.Now, time.Time{}, 0) == health.Down:
+		n.check(&all, in.Checks(n.name), last == health.Down || last == health.Recovering)
+	case n.works() && last == health.Down:
 		n.state, n.why = health.Down, "it has failed its last health check"
 	}
 	n.value = n.passing(all, query{})
@@ -70,12 +70,19 @@ func (n *Node) choose(now time.Time) {
 	n.chosen = n.members
 	if c, isChoice := n.kind.(chooser); isChoice {
 		former := n.membersWhere(func(m *Node) bool { return slices.Contains(n.memory.Chosen, m.name) })
-		isUsable := func(m *Node) bool {
+		before := n.memory
+		isOpen := len(former) == 0 || before.IsProvisional // no name needs to be protected from an unproven member
+		usable := n.membersWhere(func(m *Node) bool {
+			if m.isUnproven {
+				return isOpen || slices.Contains(former, m) && !slices.Contains(before.Stopgaps, m.name)
+			}
 			return m.state == health.Up || m.state != health.Down && slices.Contains(former, m)
-		}
-		n.chosen, n.memory.Chosen = c.choose(n, n.membersWhere(isUsable), former), nil
+		})
+		n.chosen, n.memory.Chosen, n.memory.Stopgaps = c.choose(n, usable, former), nil, nil
 		for _, m := range n.chosen {
-			n.memory.Chosen = append(n.memory.Chosen, m.name)
+			if n.memory.Chosen = append(n.memory.Chosen, m.name); m.isUnproven && !slices.Contains(usable, m) {
+				n.memory.Stopgaps = append(n.memory.Stopgaps, m.name)
+			}
 		}
 
 		if len(former) == 0 && n.memory.Began.IsZero() {
@@ -83,6 +90,7 @@ func (n *Node) choose(now time.Time) {
 		}
 		isAwaited := func(m *Node) bool { return m.memory.Health == nil && now.Sub(n.memory.Began).Abs() < tentativeTime }
 		n.isTentative, n.awaitsMember = slices.ContainsFunc(c.preferredTo(n, n.chosen), isAwaited), slices.ContainsFunc(n.members, isAwaited)
+		n.memory.IsProvisional = isOpen && n.awaitsMember
 		if len(n.chosen) == 0 { // a member that is not known to work is better than no address
 			n.chosen = c.choose(n, n.membersWhere(func(m *Node) bool { return m.state != health.Down && !m.value.isEmpty() }), nil)
 		}
@@ -107,7 +115,7 @@ func (n *Node) inheritHealth() {
 	if best := slices.MinFunc(candidates, func(a, b *Node) int { return cmp.Compare(rank(a), rank(b)) }); !best.works() {
 		n.state, n.why = best.state, best.why
 	} else {
-		n.isUnproven = !slices.ContainsFunc(candidates, (*Node).isProven)
+		n.isUnproven = !slices.ContainsFunc(candidates, (*Node).IsProven)
 	}
 }
 
@@ -207,7 +215,8 @@ func (n *Node) releaseUnknown(memory Memory) (hasReleased bool) {
 
 func (n *Node) works() bool { return n.state == health.Up || n.state == health.Recovering }
 
-func (n *Node) isProven() bool { return n.works() && !n.isUnproven }
+// IsProven reports whether the target is known to work.
+func (n *Node) IsProven() bool { return n.works() && !n.isUnproven }
 
 func (n *Node) isChoice() bool {
 	_, isChoice := n.kind.(chooser)

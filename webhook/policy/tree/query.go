@@ -127,7 +127,7 @@ func (n *Node) membersIn(q query) []*Node {
 	}
 	isPublished := func(m *Node) bool { return overlap(m.candidates(q.Own), q.Published) }
 	isNew := func(m *Node) bool { return m.isUnproven && !isPublished(m) }
-	isKept := func(m *Node) bool { return m.isProven() && isPublished(m) }
+	isKept := func(m *Node) bool { return m.state != health.Down && !m.isUnproven && isPublished(m) }
 	if !slices.ContainsFunc(members, isNew) || !slices.ContainsFunc(n.members, isKept) {
 		return members
 	}

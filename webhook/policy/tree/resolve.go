@@ -95,9 +95,10 @@ func (r *Resolve) derive(n *Node, q query) Value {
 		found = Unknown(cmp.Or(lookup.Problem, source.Host+" is being looked up"))
 		found.IsPending = lookup.Problem == ""
 	}
-	// Many resolvers never answer for IPv6, so that only matters to a name with such records. Those of a member may be from another one.
-	for i, isUnanswered := range lookup.Unanswered {
-		if f := &found.Families[i]; isUnanswered && len(f.Addresses) == 0 && !q.isMember && len(ValueOf(q.Published).Families[i].Addresses) > 0 {
+	// Many resolvers never answer for one family, so that only matters to a name with such records. IPv6 addresses that are from another
+	// member must still go.
+	for i, existing := range ValueOf(q.Published).Families {
+		if f := &found.Families[i]; lookup.Unanswered[i] && len(f.Addresses) == 0 && len(existing.Addresses) > 0 && (i == IPv4 || !q.isMember) {
 			f.IsUnknown, found.Why = true, "the resolver gives no answer for one address family of "+source.Host
 		}
 	}

@@ -22,7 +22,7 @@ type Origin struct {
 	Target, Name string
 	Problem      string // why the addresses are unknown, or may be outdated
 	IsPending    bool   // its first reading has not ended
-	IsMinor      bool   // its problem, if it has one, may be normal for some minutes
+	IsMinor      bool   // its problem, if it has one, may be normal for some minutes, or leaves one family current
 }
 
 // Input is what is known now. In the zero value, nothing is.
@@ -46,6 +46,9 @@ type remembered struct {
 	Health       *health.Tracker `json:"health,omitempty"`       // nil until the target has worked or failed
 	Chosen       []string        `json:"chosen,omitempty"`       // the members in use
 	Began        time.Time       `json:"began,omitzero"`         // when the choice began, or got a new member
+
+	IsProvisional bool     `json:"provisional,omitempty"` // it is the first choice, and awaits a member
+	Stopgaps      []string `json:"stopgaps,omitempty"`    // the unproven ones of Chosen that are only used for lack of another
 }
 
 // Tree is the state of all targets at one time. It is immutable. A nil Tree has no targets.

@@ -12,7 +12,7 @@ import (
 // withoutInvented removes the IPv6 addresses that DNS64 has made of IPv4 addresses, and that only work behind its translator.
 //
 // Real addresses often contain an IPv4 address, too, so the prefix decides: a well-known one, or the one that the server gives a name
-// without IPv6 addresses (RFC 7050).
+// without IPv6 addresses (RFC 7050). Without that answer, such an address is not used, unless the server only answers for its own zones.
 func withoutInvented(ctx context.Context, server string, v6, v4 []string) ([]string, error) {
 	const onlyIPv4 = "ipv4only.arpa"
 	records, err := query(ctx, server, onlyIPv4, dns.TypeAAAA)
@@ -24,7 +24,7 @@ func withoutInvented(ctx context.Context, server string, v6, v4 []string) ([]str
 		return slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Contains(netip.MustParseAddr(address)) })
 	})
 	mayBeInvented := func(address string) bool { return len(prefixesBefore(address, v4)) > 0 }
-	if err != nil && !errors.Is(err, errNoSuchName) && !errors.Is(err, errRefused) && slices.ContainsFunc(v6, mayBeInvented) {
+	if err != nil && !errors.Is(err, errRefused) && slices.ContainsFunc(v6, mayBeInvented) {
 		return nil, err
 	}
 	return v6, nil

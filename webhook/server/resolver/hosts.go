@@ -148,7 +148,6 @@ func (h *Hosts) follow(ctx context.Context, host tree.Host, f *followed) {
 		if hasChanged {
 			h.results = nil
 		}
-		hasProblem := f.Problem != ""
 		h.mu.Unlock()
 		if hasChanged {
 			h.onChange()
@@ -157,7 +156,7 @@ func (h *Hosts) follow(ctx context.Context, host tree.Host, f *followed) {
 		interval := min(max(answer.TTL, shortestInterval), longestInterval)
 		if err != nil {
 			interval = retryInterval
-		} else if hasProblem {
+		} else if answer.Failures != [2]error{} {
 			interval = min(interval, retryInterval)
 		}
 		if sleep.For(ctx, interval) != nil {
@@ -232,7 +231,7 @@ func (h *Hosts) Origins() (all []tree.Origin) {
 	defer h.mu.Unlock()
 	for _, host := range h.sorted() {
 		if f := h.byHost[host]; time.Since(f.askedAt) < reportedFor {
-			isMinor := (len(f.Addresses) == 0 || f.Problem == "") && h.targets.UsesOwn(host.Target)
+			isMinor := f.IsCurrent && f.Problem != "" || (len(f.Addresses) == 0 || f.Problem == "") && h.targets.UsesOwn(host.Target)
 			all = append(all, tree.Origin{Target: host.Target, Name: host.Name, Problem: f.Problem, IsMinor: isMinor})
 		}
 	}

@@ -90,12 +90,18 @@ func TestAddressesOfDNS64AreOmitted(t *testing.T) {
 		{"2001:db8:64:cb00:71:100::", "2001:db8:64:c000:0:aa00::", false}, // a /48
 		{"2001:db8:1::cb00:7101", "2001:db8:64::c000:aa", true},
 		{"2001:db8:1::cb00:7101", "", true},
+		{"2001:db8:64::cb00:7101", "NXDOMAIN", false},
+		{"2001:db8:64::1", "NXDOMAIN", true},
 	} {
 		records := []string{"lb.example.net. 20 A 203.0.113.1", "lb.example.net. 20 AAAA " + c.address}
-		if c.ofIPv4Only != "" {
+		codes := map[string]int{}
+		if c.ofIPv4Only == "NXDOMAIN" {
+			codes["ipv4only.arpa."] = dns.RcodeNameError
+		} else if c.ofIPv4Only != "" {
 			records = append(records, "ipv4only.arpa. 20 AAAA "+c.ofIPv4Only)
 		}
-		answer, err := resolver.Ask(t.Context(), []string{nameServer(t, dns.RcodeSuccess, records...)}, "lb.example.net")
+		server := nameServerWith(t, func(q dns.Question) int { return codes[q.Name] }, records...)
+		answer, err := resolver.Ask(t.Context(), []string{server}, "lb.example.net")
 		if err != nil || slices.Contains(answer.Addresses, c.address) != c.isReal || answer.Addresses[0] != "203.0.113.1" {
 			t.Errorf("%+v: got %v, %v", c, answer, err)
 		}
@@ -138,7 +144,6 @@ func TestChangesAreFollowedAndRotationsAreNot(t *testing.T) {
 		"ab bc ca ab bc ca bd ab": "ab bc ac ac ac ac bd bd",
 		"a b a b b b b b":         "a b a a a a b b",
 		"aA bA aA bA aB b":        "aA bA aA aA aB a",
-		"a? b? bA":                "a b bA",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			_, addresses := follow(t, answers)
@@ -154,12 +159,22 @@ func TestChangesAreFollowedAndRotationsAreNot(t *testing.T) {
 	}
 }
 
+func TestAFamilyWithoutAnAnswerIsAskedForAgainSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hosts, addresses := follow(t, "a? aA")
+		first, origins := addresses(), hosts.Origins()
+		if time.Sleep(10 * time.Second); first != "a" || origins[0].Problem != "" || addresses() != "aA" {
+			t.Errorf("got %s with %v, and then %s", first, origins, addresses())
+		}
+	})
+}
+
 func TestAFamilyWithoutAnAnswerKeepsItsAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hosts, addresses := follow(t, "aA b?")
 		addresses()
 		time.Sleep(time.Minute)
-		if got, origins := addresses(), hosts.Origins(); got != "bA" || origins[0].Problem == "" || origins[0].IsMinor {
+		if got, origins := addresses(), hosts.Origins(); got != "bA" || origins[0].Problem == "" || !origins[0].IsMinor {
 			t.Errorf("got %s and %v", got, origins)
 		}
 	})

@@ -2,6 +2,7 @@
 package targetwatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/internal/gauge"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/server/objecttarget"
@@ -36,10 +38,11 @@ type Source interface {
 
 // Watcher has the targets of the configuration in use. It is safe for concurrent use. Its exported fields may be changed before Use.
 type Watcher struct {
-	Sources []Source
-	Objects *objecttarget.Targets // one of Sources
-	Checks  *healthcheck.Targets  // nil: none are run
-	Hosts   *resolver.Hosts
+	Sources     []Source
+	Objects     *objecttarget.Targets // one of Sources
+	Checks      *healthcheck.Targets
+	Hosts       *resolver.Hosts
+	SkipsChecks bool // for a command, which uses the stored results instead
 
 	log        *slog.Logger
 	onChange   func()
@@ -64,7 +67,8 @@ type State struct {
 
 // New returns a Watcher without targets. It calls onChange after a target has changed, which must not call the Watcher.
 func New(cluster *rest.Config, log *slog.Logger, onChange func()) *Watcher {
-	w := &Watcher{log: log, onChange: onChange, wake: make(chan struct{}, 1), stop: func() {}, released: map[string]time.Time{}}
+	w := &Watcher{log: log, onChange: onChange, wake: make(chan struct{}, 1), stop: func() {}}
+	w.released, w.failures = map[string]time.Time{}, map[string]string{}
 	w.Checks, w.Hosts, w.tree = healthcheck.New(w.Changed), resolver.New(w.Changed), tree.New(nil, tree.Input{}, nil)
 	w.Objects = objecttarget.New(cluster, log, w.Changed)
 	w.Sources = []Source{w.Objects}
@@ -103,10 +107,7 @@ func (w *Watcher) useSources(ctx context.Context, targets tree.Targets) (err err
 // Changed notes that something may have changed on which a target depends. It does not block.
 func (w *Watcher) Changed() {
 	w.isOutdated.Store(true)
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	sleep.Wake(w.wake)
 }
 
 func (w *Watcher) run(ctx context.Context) {
@@ -138,7 +139,7 @@ func (w *Watcher) current(maxAge time.Duration) *tree.Tree {
 
 func (w *Watcher) input() tree.Input {
 	in := tree.Input{Lookups: w.Hosts.Results(), Released: w.released, Now: time.Now()}
-	if w.Checks != nil {
+	if !w.SkipsChecks {
 		in.Checks = w.Checks.Results
 	}
 	in.Read = func(target string) tree.Reading {
@@ -157,15 +158,13 @@ func (w *Watcher) advance(next *tree.Tree) {
 	hasChanged, checked := false, tree.Targets{}
 	for _, n := range next.Nodes() {
 		hasChanged = hasChanged || !n.IsFixed() && !w.tree.Node(n.Name()).Equals(n)
-		if check := w.settings[n.Name()].Check; check != nil && len(n.Unchecked()) > 0 {
+		if check := w.settings[n.Name()].Check; check != nil && len(n.Unchecked()) > 0 && !w.SkipsChecks {
 			checked[n.Name()] = tree.Target{Static: n.Unchecked(), Check: check}
 		}
 	}
 	w.tree, w.decidedAt = next, time.Now()
-	if w.Checks != nil {
-		if err := w.Checks.Use(w.background, checked); err != nil {
-			w.log.Error("the addresses of a target cannot be checked", "error", err)
-		}
+	if err := w.Checks.Use(w.background, checked); err != nil {
+		w.log.Error("the addresses of a target cannot be checked", "error", err)
 	}
 	if hasChanged {
 		w.logFailures()
@@ -188,20 +187,17 @@ func failuresIn(t *tree.Tree) map[string]tree.Failure {
 
 // logFailures logs one line for each target whose failure has begun, changed or ended. The caller must hold mu.
 func (w *Watcher) logFailures() {
-	before := w.failures
-	w.failures = map[string]string{}
-	for target, f := range failuresIn(w.tree) {
-		if f.IsOfSource { // the source logs that
+	failures := failuresIn(w.tree)
+	for _, n := range w.tree.Nodes() {
+		switch f := failures[n.Name()]; {
+		case f.Text == w.failures[n.Name()], f.IsOfSource, f.Text == "" && !n.IsProven(): // a source logs its own failures
 			continue
+		case f.Text == "" || n.IsDelayed() && n.IsProven():
+			w.log.Info("a target works again", "target", n.Name(), "state", cmp.Or(f.Text, "it does not wait"))
+		default:
+			w.log.Warn("a target fails", "target", n.Name(), "state", f.Text)
 		}
-		if w.failures[target] = f.Text; f.Text != before[target] {
-			w.log.Warn("a target fails", "target", target, "state", f.Text)
-		}
-	}
-	for target := range before {
-		if w.failures[target] == "" {
-			w.log.Info("a target no longer fails", "target", target)
-		}
+		w.failures[n.Name()] = failures[n.Name()].Text
 	}
 }
 
@@ -276,7 +272,7 @@ func (w *Watcher) Release(byTarget map[string]time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for target, at := range byTarget {
-		if at.After(w.released[target]) && w.Checks != nil {
+		if at.After(w.released[target]) {
 			w.released[target] = at
 			w.Checks.Release(target, at)
 			w.Changed()

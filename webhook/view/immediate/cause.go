@@ -7,6 +7,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/write"
 )
 
 const (
@@ -19,9 +20,10 @@ const (
 // cause is the state of the changes for one target, or for the object of one host.
 type cause struct {
 	limit      *rate.Limiter
-	postponed  int    // the number of changes that wait for the limit
-	isFlapping bool   // changes have waited since the limit last had room
-	left       []Name // see job.left
+	postponed  int                 // the number of changes that wait for the limit
+	isFlapping bool                // changes have waited since the limit last had room
+	due        map[record][]string // the values that the last attempt was to replace; the target may have forgotten them by the next one
+	left       []Name              // see job.left
 	at         time.Time
 
 	err      error // of the last attempt
@@ -50,7 +52,12 @@ func (c *cause) isOpen() bool { return c.postponed > 0 || c.attempts > 0 }
 func (c *cause) mustWait() bool { return c.postponed > 0 && c.limit.Tokens() < 1 }
 
 // admit reports whether some changes may be made now, and counts them as one.
-func (c *cause) admit(changes int, left []Name) bool {
+func (c *cause) admit(entries []*write.Entry, left []Name) bool {
+	changes := len(entries)
+	c.due = make(map[record][]string, changes)
+	for _, x := range entries {
+		c.due[record{x.View.Name, x.Key}] = x.Old.Values
+	}
 	c.isFlapping = c.postponed > 0 || c.isFlapping && c.limit.Tokens() < 1
 	c.hasPaid = changes > 0 && (c.hasPaid || c.limit.Allow())
 	c.postponed, c.left = 0, left
@@ -64,6 +71,9 @@ func (c *cause) admit(changes int, left []Name) bool {
 func (c *cause) end(err error, synchronizedAt time.Time) {
 	if c.attempts++; err == nil || c.attempts >= minAttempts && synchronizedAt.After(c.at) {
 		c.attempts, c.hasPaid = 0, false
+	}
+	if !c.isOpen() {
+		c.due = nil
 	}
 	c.err, c.at = err, time.Now()
 }

@@ -39,7 +39,7 @@ type group struct {
 	*Input
 	target    string
 	names     []Name
-	isEarlier bool // the Input is from before the last synchronization, and only has these names
+	isCompact bool // the Input only has these names, and returns all of them at once
 }
 
 // After returns the Followers after a synchronization. Two kinds of names continue as they were last decided, so that a dead address is
@@ -58,8 +58,8 @@ func (f *Followers) After(in *Input, decisions []policy.Decision, isUnread func(
 	if len(held) > 0 || isUnread != nil {
 		next = f.Where(func(n Name) bool { return held[n] || isUnread != nil && isUnread(n) })
 		for i, g := range next.groups {
-			if !g.isEarlier {
-				next.groups[i].Input, next.groups[i].isEarlier = g.only(g.names), true
+			if !g.isCompact {
+				next.groups[i].Input, next.groups[i].isCompact = g.only(g.names), true
 			}
 		}
 	}

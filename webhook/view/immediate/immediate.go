@@ -32,6 +32,7 @@ type Provider struct {
 	Facts    func(claim.Facts) policy.Facts
 	AddZones func(*policy.Facts, *zones.Snapshot)
 	Targets  func() *tree.Tree
+	Objects  func() claim.Facts // returns nil if they are not watched
 
 	// Followers returns those of the last synchronization, and SynchronizedAt when the last complete one has begun.
 	Followers      func() *Followers
@@ -122,9 +123,9 @@ func (j *job) add(p *Provider, d decided, snapshot *zones.Snapshot, isFormer fun
 		decision := &d.decisions[i]
 		v := p.Zones.Views.ByName[decision.View]
 		for content, old := range snapshot.RRsets(v, decision.Host) {
-			next := *old
-			next.Values = d.values[record{v.Name, old.Key}]
-			if len(next.Values) == 0 || slices.Equal(next.Values, old.Values) || !isFormer(decision, old) {
+			next, at := *old, record{v.Name, old.Key}
+			next.Values = p.Rules.Allowed(v.Name, backend.IsPublic(v.Backend, content.Zone), old.Type, d.values[at]) // older rules may allow more
+			if len(next.Values) == 0 || slices.Equal(next.Values, old.Values) || !slices.Equal(j.due[at], old.Values) && !isFormer(decision, old) {
 				continue
 			}
 			// Some backends list the records of a child zone in its parent, too.
@@ -145,10 +146,10 @@ func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapsh
 	var entries []*write.Entry
 	u.mu.Lock()
 	for _, j := range jobs {
-		if j.admit(len(j.entries), j.left) {
+		if j.admit(j.entries, j.left) {
 			entries = append(entries, j.entries...)
 		} else {
-			moved.Put = true
+			moved.Put, j.entries = true, nil
 		}
 	}
 	u.mu.Unlock()
@@ -160,7 +161,11 @@ func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapsh
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, j := range jobs {
-		j.end(err, synchronizedAt)
+		if len(j.entries) > 0 {
+			j.end(err, synchronizedAt)
+		} else {
+			j.end(listErr, synchronizedAt)
+		}
 	}
 	moved.Records = len(entries)
 	return moved, err

@@ -18,15 +18,13 @@ import (
 // move is a change of the object of a host.
 type move struct {
 	object claim.Ref
-	before []claim.Facts // all objects before it, and at the attempts that have only reached some views
+	before []claim.Facts // all objects before it, and before the latest change if an attempt has only reached some views
 }
 
-// maxFormerVersions limits move.before.
-const maxFormerVersions = 4
-
 // FollowObjects gives names the new addresses of their objects. A record is changed only if the rules, applied to the former address,
-// result in the existing record: then external-dns will request the new address, too. changes must not be newer than objects.
-func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.Changes, objects claim.Facts) (Moved, error) {
+// result in the existing record: then external-dns will request the new address, too.
+func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.Changes) (Moved, error) {
+	objects := p.Objects()
 	due, jobs := u.dueHosts(changes, objects)
 	if len(jobs) == 0 {
 		return Moved{}, nil
@@ -72,8 +70,8 @@ func (u *Updater) dueHosts(changes claim.Changes, objects claim.Facts) (due map[
 			for _, host := range current.Hosts {
 				if m, isOpen := open[host]; !isOpen || m.object != current.Ref {
 					open[host] = move{current.Ref, []claim.Facts{u.objects}}
-				} else if !slices.Contains(m.before, u.objects) && u.hosts[host] != nil && u.hosts[host].attempts > 0 {
-					open[host] = move{m.object, append(m.before[:min(len(m.before), maxFormerVersions-1)], u.objects)}
+				} else if c := u.hosts[host]; c != nil && c.hasPaid {
+					open[host], c.hasPaid = move{m.object, []claim.Facts{m.before[0], u.objects}}, false
 				}
 			}
 		}
@@ -122,7 +120,8 @@ type Forecast struct {
 
 // Ahead returns a function that decides about the hosts whose objects have changed since the last synchronization, and otherwise returns
 // nil. Ahead itself returns nil unless external-dns has stopped to synchronize, for example because it crashes.
-func (u *Updater) Ahead(p *Provider, objects claim.Facts, view string, snapshot *zones.Snapshot) func(host string) *Forecast {
+func (u *Updater) Ahead(p *Provider, view string, snapshot *zones.Snapshot) func(host string) *Forecast {
+	objects := p.Objects()
 	u.mu.Lock()
 	synchronized := u.synchronized
 	if objects == synchronized || u.caughtUpAt.IsZero() {

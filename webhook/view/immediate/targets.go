@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
@@ -25,8 +27,10 @@ func (u *Updater) FollowTargets(ctx context.Context, p *Provider) (Moved, error)
 	}
 	snapshot, listErr := snapshotWithZonesOf(ctx, p, due) // if only some zones cannot be read, the records in the others are still changed
 	for _, g := range due {
-		if snapshot != nil {
-			g.addChanges(jobs[g.target], p, targets, snapshot)
+		for _, part := range g.withNewAddresses(p, targets) {
+			if snapshot != nil {
+				part.addChanges(jobs[g.target], p, targets, snapshot)
+			}
 		}
 	}
 	moved, err := u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), snapshot, listErr)
@@ -45,14 +49,15 @@ func (u *Updater) dueTargets(targets *tree.Tree, followers *Followers) (due []gr
 	isFollowed := map[string]bool{}
 	for _, g := range followers.all() {
 		now, decided, handled := targets.Node(g.target), g.Facts.Targets.Node(g.target), u.handled[g.target]
-		if now == nil || !decided.HasSettingsOf(now) { // an edit is no failover: it has protections of its own
+		if now == nil || now.IsFixed() {
 			continue
 		}
 		if !handled.HasSettingsOf(now) {
 			handled = decided
 		}
-		if isFollowed[g.target] = true; !handled.Equals(now) || u.hasApplied && !decided.Equals(now) {
-			isNews[g.target] = true
+		differsFrom := func(n *tree.Node) bool { return n.HasSettingsOf(now) && !n.Equals(now) } // an edit has protections of its own
+		if isFollowed[g.target] = true; differsFrom(handled) || u.hasApplied && differsFrom(decided) {
+			isNews[g.target], u.targets.of(g.target).hasPaid = true, false
 		}
 	}
 	maps.DeleteFunc(u.targets, func(target string, _ *cause) bool { return !isFollowed[target] })
@@ -85,13 +90,34 @@ func isNotIn(names []Name) func(Name) bool {
 	return func(n Name) bool { return !set[n] }
 }
 
+// withNewAddresses splits off the names whose objects have got new addresses since the synchronization, if the target needs these.
+func (g group) withNewAddresses(p *Provider, targets *tree.Tree) []group {
+	objects, moved := p.Objects(), g
+	if objects == nil || g.Facts.Claims == nil || !targets.Node(g.target).NeedsOwn() {
+		return []group{g}
+	}
+	var endpoints []*endpoint.Endpoint
+	moved.names, g.names = nil, slices.Clone(g.names)
+	g.names = slices.DeleteFunc(g.names, func(n Name) bool {
+		for _, old := range g.Facts.Claims.ByHost(n.Host) {
+			if hasOnlyNewAddress(n.Host, old, old, objects) {
+				moved.names, endpoints = append(moved.names, n), append(endpoints, endpointsOf(objects.ByRef(old.Ref), n.Host)...)
+				return true
+			}
+		}
+		return false
+	})
+	moved.Input, moved.isCompact = &Input{p.Rules, p.Facts(objects), func([]string) []*endpoint.Endpoint { return endpoints }}, true
+	return []group{g, moved}
+}
+
 // addChanges lets the rules decide the names of a group again, with the present state of the targets.
 func (g group) addChanges(j *job, p *Provider, targets *tree.Tree, snapshot *zones.Snapshot) {
 	facts := g.Facts
-	facts.Targets = targets
+	facts.Targets, facts.AcceptsEditedTargets = targets, true
 	rules := p.withZones(g.Rules, facts, snapshot)
 	size := partSize
-	if g.isEarlier {
+	if g.isCompact {
 		size = max(1, len(g.names))
 	}
 	for names := range slices.Chunk(g.names, size) {

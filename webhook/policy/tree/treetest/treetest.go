@@ -2,6 +2,7 @@
 package treetest
 
 import (
+	"encoding/json"
 	"errors"
 	"net/netip"
 	"time"
@@ -32,5 +33,9 @@ func Checked(targets tree.Targets, states map[string]health.State) *tree.Tree {
 		results[address] = group.Results()[address]
 	}
 	checks := func(string) tree.CheckResults { return tree.CheckResults{ByAddress: results} }
-	return tree.New(targets, tree.Input{Checks: checks, Now: time.Now()}, nil)
+	var passed tree.Memory // the checks of all families have passed before
+	for name := range targets {
+		_ = json.Unmarshal([]byte(`{"`+name+`": {"hasPassed": [true, true]}}`), &passed) // the text is valid
+	}
+	return tree.New(targets, tree.Input{Checks: checks, Now: time.Now()}, new(tree.Tree).With(passed))
 }
