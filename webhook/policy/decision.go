@@ -22,6 +22,8 @@ type Decision struct {
 	// Follows is the name of the host's target, if its addresses can change at any time. Own are the objects' values that it has used.
 	Follows string
 	Own     []string
+	// IsPlain means that its addresses only depend on that target, its zone and its existing addresses, while the objects stay the same.
+	IsPlain bool
 	// Behind lists the objects that serve the host. At least one of them must have ready endpoints. It is nil if readiness is not checked.
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.

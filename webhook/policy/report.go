@@ -30,6 +30,8 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	if decided.action == Rewrite {
 		if decided.winner.answer.canChange() {
 			out.Follows, out.Own = decided.winner.answer.name, decided.own
+			out.IsPlain = !isHeld && !decided.translates() && !decided.winner.keepIPv6 && len(hv.requests) <= 1 &&
+				!hv.host.run.isLocal(hv.view.name) && !slices.ContainsFunc(hv.recs, func(rc rec) bool { return rc.setID != "" })
 		}
 		out.HasLostAddress = hv.rewritesLostAddress(decided)
 		if out.HasLostAddress && out.Share != nil {

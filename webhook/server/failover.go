@@ -26,9 +26,14 @@ func (s *Server) failOver(ctx context.Context) {
 	var stirred *tree.Tree
 	keepUpdating(ctx, func() (<-chan struct{}, error) {
 		targets := s.targets.Tree()
-		err := s.whileLeading(ctx, s.moveRecords)
-		// Only external-dns creates records, and changes their type. It begins afterwards, so that it plans no change a second time.
-		if slices.ContainsFunc(targets.Nodes(), func(n *tree.Node) bool { return !n.IsFixed() && !stirred.Node(n.Name()).Equals(n) }) {
+		var moved immediate.Moved
+		err := s.whileLeading(ctx, func(ctx context.Context) (err error) {
+			moved, err = s.moveRecords(ctx)
+			return err
+		})
+		// Only external-dns creates records, and changes their type. It begins a round later, so that it does not slow the DNS servers down.
+		hasChanged := func(n *tree.Node) bool { return !n.IsFixed() && !stirred.Node(n.Name()).Equals(n) }
+		if (moved.Records == 0 || err != nil) && slices.ContainsFunc(targets.Nodes(), hasChanged) {
 			if stirred = targets; s.watcher != nil {
 				s.watcher.Stir()
 			}
@@ -38,7 +43,7 @@ func (s *Server) failOver(ctx context.Context) {
 }
 
 // moveRecords makes one attempt of a failover, and logs the result. An error means that another attempt can help.
-func (s *Server) moveRecords(ctx context.Context) error {
+func (s *Server) moveRecords(ctx context.Context) (immediate.Moved, error) {
 	start := time.Now()
 	moved, err := s.Current().FailOver(ctx)
 	if moved.Left > 0 {
@@ -59,7 +64,7 @@ func (s *Server) moveRecords(ctx context.Context) error {
 	if err != nil || moved != (immediate.Moved{}) {
 		s.updatePodEvents() // the next synchronization may end the problem within a second
 	}
-	return err
+	return moved, err
 }
 
 // publishNewAddresses gives names the new addresses of their objects as soon as these are known, until ctx ends. After each update it

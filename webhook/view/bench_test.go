@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"testing"
 	"time"
@@ -232,5 +233,27 @@ func BenchmarkSynchronization(b *testing.B) {
 
 	for what, total := range took {
 		b.ReportMetric(float64(total.Microseconds())/1000/float64(b.N), what+"-ms")
+	}
+}
+
+// BenchmarkFailOver moves 10,000 names to a site's new address.
+func BenchmarkFailOver(b *testing.B) {
+	const n = 10_000
+	in, x := manyIngresses(n)
+	w := &wan{v4: []string{"8.8.8.8"}}
+	s := atSite(w)
+	s.wrap = func(m backend.Backend) backend.Backend { return &copyOnWrite{Backend: m, index: map[backend.Key]int{}} }
+	change := s.change
+	s.change = func(c *view.Config) {
+		change(c)
+		c.Claims, c.Log = &fullIndex{facts: x}, slog.New(slog.DiscardHandler)
+	}
+	r := start(b, s)
+	r.synchronizeAs(b, "hub", in...)
+	for b.Loop() {
+		w.v4 = append(w.v4, fmt.Sprint("9.9.9.", len(w.v4)))
+		if moved := r.failOver(b); moved.Records != n {
+			b.Fatalf("got %+v; the limit allows -benchtime=3x", moved)
+		}
 	}
 }

@@ -310,6 +310,21 @@ func withTargets(targets tree.Targets, last **tree.Tree, read func(target string
 	return s
 }
 
+func TestANameWithItsOwnIPv6AddressSharesNoResult(t *testing.T) {
+	w := &wan{v4: []string{"8.8.8.8"}, v6: []string{"2620:fe::1"}}
+	s := atSite(w)
+	s.views[0].Rules[0] = policy.Rule{
+		Match: policy.Match{Hosts: []string{"own.example.org"}}, Action: policy.Rewrite, Target: "site", KeepIPv6: true,
+	}
+	r := start(t, s)
+	r.synchronizeAs(t, "hub", a("a.example.org", "10.0.0.1"), a("b.example.org", "10.0.0.1"),
+		endpoint.NewEndpoint("own.example.org", "AAAA", "2620:fe::1"))
+	w.v6 = append(w.v6, "2620:fe::2")
+	r.failOver(t)
+	check(t, "published records", r.addresses(t), "a.example.org A 8.8.8.8", "a.example.org AAAA 2620:fe::2",
+		"b.example.org A 8.8.8.8", "b.example.org AAAA 2620:fe::2", "own.example.org A 8.8.8.8", "own.example.org AAAA 2620:fe::1")
+}
+
 func TestAnEditedTargetStillFailsOver(t *testing.T) {
 	var last *tree.Tree
 	down := ""

@@ -52,12 +52,7 @@ func (c *cause) isOpen() bool { return c.postponed > 0 || c.attempts > 0 }
 func (c *cause) mustWait() bool { return c.postponed > 0 && c.limit.Tokens() < 1 }
 
 // admit reports whether some changes may be made now, and counts them as one.
-func (c *cause) admit(entries []*write.Entry, left []Name) bool {
-	changes := len(entries)
-	c.due = make(map[record][]string, changes)
-	for _, x := range entries {
-		c.due[record{x.View.Name, x.Key}] = x.Old.Values
-	}
+func (c *cause) admit(changes int, left []Name) bool {
 	c.isFlapping = c.postponed > 0 || c.isFlapping && c.limit.Tokens() < 1
 	c.hasPaid = changes > 0 && (c.hasPaid || c.limit.Allow())
 	c.postponed, c.left = 0, left
@@ -68,12 +63,13 @@ func (c *cause) admit(entries []*write.Entry, left []Name) bool {
 }
 
 // end stores the result of an attempt. After minAttempts, a failed change is left to external-dns, if that synchronizes.
-func (c *cause) end(err error, synchronizedAt time.Time) {
+func (c *cause) end(entries []*write.Entry, err error, synchronizedAt time.Time) {
 	if c.attempts++; err == nil || c.attempts >= minAttempts && synchronizedAt.After(c.at) {
 		c.attempts, c.hasPaid = 0, false
 	}
-	if !c.isOpen() {
-		c.due = nil
+	c.due = map[record][]string{}
+	for i := 0; i < len(entries) && c.isOpen(); i++ {
+		c.due[record{entries[i].View.Name, entries[i].Key}] = entries[i].Old.Values
 	}
 	c.err, c.at = err, time.Now()
 }

@@ -39,17 +39,22 @@ type group struct {
 	*Input
 	target    string
 	names     []Name
+	isPlain   bool // see policy.Decision
 	isCompact bool // the Input only has these names, and returns all of them at once
 }
 
 // After returns the Followers after a synchronization. Two kinds of names continue as they were last decided, so that a dead address is
 // still replaced: those that are held for lack of information, and those in zones that cannot be read. isUnread may be nil.
 func (f *Followers) After(in *Input, decisions []policy.Decision, isUnread func(Name) bool) *Followers {
-	byTarget, held := map[string][]Name{}, map[Name]bool{}
+	type kind struct {
+		target  string
+		isPlain bool
+	}
+	byKind, held := map[kind][]Name{}, map[Name]bool{}
 	for i := range decisions {
 		switch d := &decisions[i]; {
 		case d.Follows != "":
-			byTarget[d.Follows] = append(byTarget[d.Follows], Name{d.View, d.Host})
+			byKind[kind{d.Follows, d.IsPlain}] = append(byKind[kind{d.Follows, d.IsPlain}], Name{d.View, d.Host})
 		case d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused: // an operator may have chosen its address
 			held[Name{d.View, d.Host}] = true
 		}
@@ -63,8 +68,8 @@ func (f *Followers) After(in *Input, decisions []policy.Decision, isUnread func(
 			}
 		}
 	}
-	for target, names := range byTarget {
-		next.groups = append(next.groups, group{Input: in, target: target, names: names})
+	for k, names := range byKind {
+		next.groups = append(next.groups, group{Input: in, target: k.target, isPlain: k.isPlain, names: names})
 	}
 	return next
 }

@@ -77,14 +77,24 @@ type record struct {
 
 // decided is a result of the rules.
 type decided struct {
-	decisions []policy.Decision
+	decisions map[Name]*policy.Decision
 	values    map[record][]string
+}
+
+// valuesOf returns a function that returns the values of a name's record with the type and set identifier of a key.
+func (d decided) valuesOf(n Name) func(backend.Key) []string {
+	return func(k backend.Key) []string {
+		return d.values[record{n.View, backend.Key{Name: n.Host, Type: k.Type, SetID: k.SetID}}]
+	}
 }
 
 // decide applies the rules to the endpoints of some sorted hosts.
 func (p *Provider) decide(rules *policy.Policy, parts policy.Parts, endpoints []*endpoint.Endpoint, hosts []string) decided {
 	result, _ := parts.Adjust(endpoints, hosts) // the only error is that the existing records are unknown
-	d := decided{slices.Clone(result.Decisions), make(map[record][]string, len(result.Endpoints))}
+	d := decided{make(map[Name]*policy.Decision, len(result.Decisions)), make(map[record][]string, len(result.Endpoints))}
+	for _, decision := range result.Decisions {
+		d.decisions[Name{decision.View, decision.Host}] = &decision
+	}
 	for _, e := range result.Endpoints {
 		view, setID, _ := policy.SplitSetID(rules.Views(), e.SetIdentifier)
 		v := p.Zones.Views.ByName[view]
@@ -95,7 +105,9 @@ func (p *Provider) decide(rules *policy.Policy, parts policy.Parts, endpoints []
 			setID = ""
 		}
 		at := record{view, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}}
-		d.values[at] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(d.values[at], e.Targets))))
+		values := slices.Concat(d.values[at], e.Targets)
+		slices.Sort(values)
+		d.values[at] = slices.Compact(values)
 	}
 	return d
 }
@@ -117,27 +129,25 @@ type job struct {
 	left    []Name // one for each record that is not changed, because external-dns may not own it
 }
 
-// add adds the changes that give existing records the decided values. isFormer reports whether a record has the former result.
-func (j *job) add(p *Provider, d decided, snapshot *zones.Snapshot, isFormer func(*policy.Decision, *backend.RRset) bool) {
-	for i := range d.decisions {
-		decision := &d.decisions[i]
-		v := p.Zones.Views.ByName[decision.View]
-		for content, old := range snapshot.RRsets(v, decision.Host) {
-			next, at := *old, record{v.Name, old.Key}
-			next.Values = p.Rules.Allowed(v.Name, backend.IsPublic(v.Backend, content.Zone), old.Type, d.values[at]) // older rules may allow more
-			if len(next.Values) == 0 || slices.Equal(next.Values, old.Values) || !slices.Equal(j.due[at], old.Values) && !isFormer(decision, old) {
-				continue
-			}
-			// Some backends list the records of a child zone in its parent, too.
-			if zone, _ := snapshot.Zoning.ZoneOf(v, old.Name); zone != content.Zone || v.Backend.Limits().Check(zone, next) != nil {
-				continue
-			}
-			if !snapshot.OwnerOf(v, old.Key).IsCertainlyOurs() {
-				j.left = append(j.left, Name{v.Name, old.Name})
-				continue
-			}
-			j.entries = append(j.entries, &write.Entry{View: v, Zone: content.Zone, Key: old.Key, Old: old, New: &next, Unit: old.Name, Why: j.why})
+// add adds the changes that give the existing records of a name the decided values. isFormer reports whether a record has the former ones.
+func (j *job) add(p *Provider, n Name, decided func(backend.Key) []string, snapshot *zones.Snapshot, isFormer func(*backend.RRset) bool) {
+	v := p.Zones.Views.ByName[n.View]
+	for content, old := range snapshot.RRsets(v, n.Host) {
+		next := *old
+		next.Values = p.Rules.Allowed(v.Name, backend.IsPublic(v.Backend, content.Zone), old.Type, decided(old.Key)) // older rules allow more
+		isNew := len(next.Values) > 0 && !slices.Equal(next.Values, old.Values) && next.Values[0] != n.Host
+		if !isNew || !slices.Equal(j.due[record{v.Name, old.Key}], old.Values) && !isFormer(old) {
+			continue
 		}
+		// Some backends list the records of a child zone in its parent, too.
+		if zone, _ := snapshot.Zoning.ZoneOf(v, old.Name); zone != content.Zone || v.Backend.Limits().Check(zone, next) != nil {
+			continue
+		}
+		if !snapshot.OwnerOf(v, old.Key).IsCertainlyOurs() {
+			j.left = append(j.left, n)
+			continue
+		}
+		j.entries = append(j.entries, &write.Entry{View: v, Zone: content.Zone, Key: old.Key, Old: old, New: &next, Unit: old.Name, Why: j.why})
 	}
 }
 
@@ -146,10 +156,10 @@ func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapsh
 	var entries []*write.Entry
 	u.mu.Lock()
 	for _, j := range jobs {
-		if j.admit(j.entries, j.left) {
+		if j.admit(len(j.entries), j.left) {
 			entries = append(entries, j.entries...)
 		} else {
-			moved.Put, j.entries = true, nil
+			moved.Put = true
 		}
 	}
 	u.mu.Unlock()
@@ -161,10 +171,10 @@ func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapsh
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, j := range jobs {
-		if len(j.entries) > 0 {
-			j.end(err, synchronizedAt)
+		if j.hasPaid {
+			j.end(j.entries, err, synchronizedAt)
 		} else {
-			j.end(listErr, synchronizedAt)
+			j.end(j.entries, listErr, synchronizedAt)
 		}
 	}
 	moved.Records = len(entries)

@@ -45,12 +45,15 @@ func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.
 		for _, before := range m.before {
 			former = append(former, decide(before, m.object, host))
 		}
-		jobs[host].add(p, decide(objects, m.object, host), snapshot, func(d *policy.Decision, r *backend.RRset) bool {
-			v := p.Zones.Views.ByName[d.View]
-			_, isInUse := snapshot.Zoning.ZoneOf(v, d.Host)
-			isResult := func(f decided) bool { return slices.Equal(f.values[record{d.View, r.Key}], r.Values) }
-			return isInUse && slices.ContainsFunc(former, isResult) && p.IsPredictable(v, r.Key)
-		})
+		current := decide(objects, m.object, host)
+		for n := range current.decisions {
+			jobs[host].add(p, n, current.valuesOf(n), snapshot, func(r *backend.RRset) bool {
+				v := p.Zones.Views.ByName[n.View]
+				_, isInUse := snapshot.Zoning.ZoneOf(v, n.Host)
+				isResult := func(f decided) bool { return slices.Equal(f.valuesOf(n)(r.Key), r.Values) }
+				return isInUse && slices.ContainsFunc(former, isResult) && p.IsPredictable(v, r.Key)
+			})
+		}
 	}
 	return u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), snapshot, nil)
 }

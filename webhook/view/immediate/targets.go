@@ -5,17 +5,17 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // partSize is the number of names that the rules decide at a time.
-const partSize = 512
+const partSize = 1024
 
 // FollowTargets gives names the new addresses of their targets. It also makes the changes that earlier calls have postponed, or that have
 // failed. Without any, it is fast.
@@ -26,11 +26,9 @@ func (u *Updater) FollowTargets(ctx context.Context, p *Provider) (Moved, error)
 		return Moved{}, nil
 	}
 	snapshot, listErr := snapshotWithZonesOf(ctx, p, due) // if only some zones cannot be read, the records in the others are still changed
-	for _, g := range due {
-		for _, part := range g.withNewAddresses(p, targets) {
-			if snapshot != nil {
-				part.addChanges(jobs[g.target], p, targets, snapshot)
-			}
+	for i := 0; i < len(due) && snapshot != nil; i++ {
+		for _, part := range due[i].parts(p, targets) {
+			part.addChanges(jobs[part.target], p, targets, snapshot)
 		}
 	}
 	moved, err := u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), snapshot, listErr)
@@ -90,42 +88,66 @@ func isNotIn(names []Name) func(Name) bool {
 	return func(n Name) bool { return !set[n] }
 }
 
-// withNewAddresses splits off the names whose objects have got new addresses since the synchronization, if the target needs these.
-func (g group) withNewAddresses(p *Provider, targets *tree.Tree) []group {
-	objects, moved := p.Objects(), g
-	if objects == nil || g.Facts.Claims == nil || !targets.Node(g.target).NeedsOwn() {
-		return []group{g}
-	}
-	var endpoints []*endpoint.Endpoint
-	moved.names, g.names = nil, slices.Clone(g.names)
-	g.names = slices.DeleteFunc(g.names, func(n Name) bool {
-		for _, old := range g.Facts.Claims.ByHost(n.Host) {
-			if hasOnlyNewAddress(n.Host, old, old, objects) {
-				moved.names, endpoints = append(moved.names, n), append(endpoints, endpointsOf(objects.ByRef(old.Ref), n.Host)...)
-				return true
+// parts divides a group. The names whose objects have got new addresses since the synchronization get these, if the target needs them.
+func (g group) parts(p *Provider, targets *tree.Tree) (parts []group) {
+	if objects := p.Objects(); objects != nil && g.Facts.Claims != nil && targets.Node(g.target).NeedsOwn() {
+		var endpoints []*endpoint.Endpoint
+		moved := group{Input: &Input{p.Rules, p.Facts(objects), func([]string) []*endpoint.Endpoint { return endpoints }}, target: g.target}
+		g.names = slices.DeleteFunc(slices.Clone(g.names), func(n Name) bool {
+			for _, old := range g.Facts.Claims.ByHost(n.Host) {
+				if hasOnlyNewAddress(n.Host, old, old, objects) {
+					moved.names, endpoints = append(moved.names, n), append(endpoints, endpointsOf(objects.ByRef(old.Ref), n.Host)...)
+					return true
+				}
 			}
-		}
-		return false
-	})
-	moved.Input, moved.isCompact = &Input{p.Rules, p.Facts(objects), func([]string) []*endpoint.Endpoint { return endpoints }}, true
-	return []group{g, moved}
+			return false
+		})
+		parts = append(parts, moved)
+	}
+	if g.isCompact || g.isPlain {
+		return append(parts, g)
+	}
+	for names := range slices.Chunk(g.names, partSize) {
+		parts = append(parts, group{Input: g.Input, target: g.target, names: names})
+	}
+	return parts
 }
 
 // addChanges lets the rules decide the names of a group again, with the present state of the targets.
 func (g group) addChanges(j *job, p *Provider, targets *tree.Tree, snapshot *zones.Snapshot) {
-	facts := g.Facts
+	examples, like := g.examples(p, snapshot)
+	facts, hosts := g.Facts, hostsOf(examples)
 	facts.Targets, facts.AcceptsEditedTargets = targets, true
-	rules := p.withZones(g.Rules, facts, snapshot)
-	size := partSize
-	if g.isCompact {
-		size = max(1, len(g.names))
+	result := p.decide(g.Rules, p.withZones(g.Rules, facts, snapshot), g.Endpoints(hosts), hosts)
+	for i, n := range g.names {
+		if d := result.decisions[like[i]]; d != nil && d.Follows == g.target {
+			j.add(p, n, result.valuesOf(like[i]), snapshot, func(r *backend.RRset) bool { return targets.HasHad(g.target, d.Own, r.Values) })
+		}
 	}
-	for names := range slices.Chunk(g.names, size) {
-		hosts, isOther := hostsOf(names), isNotIn(names)
-		j.add(p, p.decide(g.Rules, rules, g.Endpoints(hosts), hosts), snapshot, func(d *policy.Decision, r *backend.RRset) bool {
-			return d.Follows == g.target && !isOther(Name{d.View, d.Host}) && targets.HasHad(g.target, d.Own, r.Values)
-		})
+}
+
+// examples returns the names that the rules must decide, and for each name of the group, the one with its result. Plain names with the
+// same addresses share one, because the rules would take longer for all of them than a DNS server does.
+func (g group) examples(p *Provider, snapshot *zones.Snapshot) (examples, like []Name) {
+	if !g.isPlain {
+		return g.names, g.names
 	}
+	first, like := map[string]Name{}, make([]Name, len(g.names))
+	var key []byte
+	for i, n := range g.names {
+		key = append(key[:0], n.View...)
+		for content, r := range snapshot.RRsets(p.Zones.Views.ByName[n.View], n.Host) {
+			for k := 0; zones.IsAddressOrCNAME(r.Type) && k < len(r.Values); k++ {
+				key = strconv.AppendInt(append(append(append(key, content.Zone...), r.SetID...), r.Values[k]...), int64(-r.TTL-1), 10)
+			}
+		}
+		example, exists := first[string(key)]
+		if !exists {
+			example, first[string(key)], examples = n, n, append(examples, n)
+		}
+		like[i] = example
+	}
+	return examples, like
 }
 
 // snapshotWithZonesOf returns the current records, and takes at most half of the remaining time. It also tries to read the zones of
