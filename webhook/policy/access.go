@@ -126,9 +126,9 @@ func (h *host) chosenAliases(req *request) (aliases []string) {
 		for _, o := range inView.possibleOutcomes(nil) {
 			switch {
 			case o.action == Rewrite && o.rank == Override && h.run.policy.targets[o.answer.name] == nil:
-				aliases = append(aliases, o.answer.host...)
+				aliases = append(aliases, strings.Fields(o.answer.Host)...)
 			case o.action != Drop && o.usesOwnAddresses() && isOwnChoice:
-				aliases = append(aliases, answerOf(inView.targets).host...)
+				aliases = append(aliases, hostNamesIn(inView.targets)...)
 			}
 		}
 	}

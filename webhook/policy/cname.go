@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // keepCurrentCNAME handles a host for which several objects request different CNAMEs. Only one target can be published, so the host stays
@@ -29,7 +30,7 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 	}
 	others := slices.DeleteFunc(targets, func(target string) bool { return target == current })
 	currentFirst := append([]string{current}, others...)
-	p.emitAnswer(recs, &answer{host: p.verdict.oneTarget(currentFirst)})
+	p.emitAnswer(recs, tree.Value{Host: p.verdict.oneTarget(currentFirst)[0]})
 	return true
 }
 

@@ -307,19 +307,3 @@ func (req *request) isResolvedIn(recs []rec) bool {
 func hasTarget(recs []rec, target string) bool {
 	return slices.ContainsFunc(recs, func(rc rec) bool { return slices.Contains(rc.targets, target) })
 }
-
-func answerOf(targets []string) *answer {
-	a := &answer{}
-	for _, t := range targets {
-		switch {
-		case !isAddress(t):
-			a.host = append(a.host, t)
-		case strings.Contains(t, ":"):
-			a.v6 = append(a.v6, t)
-		default:
-			a.v4 = append(a.v4, t)
-		}
-	}
-	a.v4, a.v6, a.host = sortedSet(a.v4), sortedSet(a.v6), sortedSet(a.host)
-	return a
-}

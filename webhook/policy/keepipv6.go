@@ -57,13 +57,3 @@ func (hv *hostInView) keepsEveryIPv6Address() bool {
 
 // hasKeepIPv6 reports whether it is certain that the rule of the request has keepIPv6.
 func (req *requestInView) hasKeepIPv6() bool { return req.isCertain() && req.outcomes[0].keepIPv6 }
-
-// withIPv6 returns the answer with its IPv6 addresses replaced. The answer is unchanged if it is a host name, or if addresses is empty.
-func (a *answer) withIPv6(addresses []string) *answer {
-	if len(addresses) == 0 || len(a.host) > 0 {
-		return a
-	}
-	changed := *a
-	changed.v6 = addresses
-	return &changed
-}

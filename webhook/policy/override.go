@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy/recordvalue"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Properties of endpoints with overrides. The annotations are "<prefix>webhook-target" and so on.
@@ -355,7 +356,7 @@ func (req *request) readHubAnnotations() {
 	case err != nil:
 		req.ignore(hubTarget, text, err.Error())
 	case kind == endpoint.RecordTypeCNAME:
-		req.overrides.answer = &answer{name: value, host: []string{value}}
+		req.overrides.answer = &answer{name: value, Value: tree.Value{Host: value}}
 	case wantsCNAME:
 		req.ignore(hubType, typ, "the target is an address, and a CNAME points to a host name")
 		fallthrough

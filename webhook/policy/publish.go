@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // publisher applies a verdict: it converts the records of one host in one view to endpoints, and adds to the verdict what it finds.
@@ -180,7 +181,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 	}
 	// Addresses that the view does not allow must not displace the CNAME of another object.
 	if aliases := p.inView.onlyAllowedAliases(recs, kind); aliases != nil && !p.verdict.translates() {
-		p.emitAnswer(recs, p.verdict.validAnswer(answerOf(aliases)))
+		p.emitAnswer(recs, p.verdict.validAnswer(aliases))
 		return nil
 	}
 
@@ -196,7 +197,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 	if len(own) == 0 {
 		return p.holdAddresses(recs, "the targets of the objects are unknown")
 	}
-	p.emitAnswer(recs, p.verdict.validAnswer(answerOf(own)))
+	p.emitAnswer(recs, p.verdict.validAnswer(own))
 	return nil
 }
 
@@ -226,30 +227,36 @@ func (p *publisher) keep(recs []rec) {
 	}
 }
 
-// validAnswer removes values that DNS does not allow together.
-func (v *verdict) validAnswer(a *answer) *answer {
-	switch {
-	case len(a.host) == 0:
-		return a
-	case len(a.v4)+len(a.v6) > 0:
-		v.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") +
+// validAnswer returns the objects' targets without those that DNS does not allow together.
+func (v *verdict) validAnswer(targets []string) tree.Value {
+	value, hosts := tree.ValueOf(targets), hostNamesIn(targets)
+	if value.Host != "" {
+		value.Host = v.oneTarget(hosts)[0]
+	} else if len(hosts) > 0 {
+		v.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(hosts, ", ") +
 			" is not published; " + backend.InsteadOfCNAME)
-		a.host = nil
-	default:
-		a.host = v.oneTarget(a.host)
 	}
-	return a
+	return value
 }
 
-// emitAnswer publishes an answer instead of the records, which can have other types.
-func (p *publisher) emitAnswer(recs []rec, a *answer) {
+func hostNamesIn(targets []string) []string {
+	return sortedSet(slices.DeleteFunc(slices.Clone(targets), isAddress))
+}
+
+// addressTypeOf returns the record type for an index of tree.Value.Families. The next index is that of a host name.
+func addressTypeOf(family int) string {
+	return [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME}[family]
+}
+
+// emitAnswer publishes a value instead of the records, which can have other types.
+func (p *publisher) emitAnswer(recs []rec, v tree.Value) {
 	var ttl endpoint.TTL
 	for i := range recs {
 		ttl = lowerTTL(ttl, recs[i].ttl)
 	}
 	ttl = p.ttl(p.inView.recordTTL(ttl))
-	for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
-		targets := a.values(typ)
+	for family, targets := range [...][]string{v.Families[tree.IPv4].Addresses, v.Families[tree.IPv6].Addresses, strings.Fields(v.Host)} {
+		typ := addressTypeOf(family)
 		if len(targets) == 0 {
 			continue
 		}

@@ -55,7 +55,7 @@ func (r *run) valuesOf(a *answer) []string {
 	if n := r.node(a); n != nil {
 		return n.Current()
 	}
-	return slices.Concat(a.v4, a.v6, a.host)
+	return a.All()
 }
 
 // question identifies a tree.Question. Most names ask the same one.
@@ -102,18 +102,17 @@ func (p *publisher) rewriteOwn(publishOwn func() error) error {
 // rewrite publishes the addresses of the verdict's target instead of the records. own are the values of the objects.
 func (p *publisher) rewrite(recs []rec, own []string) error {
 	a, run := p.verdict.winner.answer, p.host.run
-	if !a.canChange() && !a.isEmpty() {
-		return p.emitKnown(recs, a, nil, "")
+	if !a.canChange() && !a.IsEmpty() {
+		return p.emitKnown(recs, a.Value)
 	}
-	whyUnknown := func(why string) string { return "the address of target " + a.name + " is unknown: " + why }
 	n := run.node(a)
 	if n != nil && n.IsGone() && !n.IsCombined() && run.isLocal(p.view.name) { // a new replica knows no last address
-		return p.holdAddresses(recs, whyUnknown(n.For(tree.Question{}).Why))
+		return p.emitKnown(recs, tree.Unknown(n.For(tree.Question{}).Why))
 	}
 	p.isMeasured = a.canChange()
 	if n == nil {
 		p.verdict.isPending = true
-		return p.holdAddresses(recs, whyUnknown("its settings have just changed"))
+		return p.emitKnown(recs, tree.Unknown("its settings have just changed"))
 	}
 
 	q := tree.Question{Own: own}
@@ -141,9 +140,8 @@ func (p *publisher) rewrite(recs []rec, own []string) error {
 		return p.holdAddresses(recs, "its address may be that of a member of target "+a.name+" of which nothing is known yet")
 	}
 
-	values, unknownTypes := knownPart(&v)
 	kept := p.ownIPv6(recs)
-	if values.isEmpty() && len(unknownTypes)+len(kept) == 0 {
+	if v.IsEmpty() && !v.HasUnknown() && len(kept) == 0 {
 		p.unmapped = append(p.unmapped, own...)
 		return nil
 	}
@@ -152,51 +150,36 @@ func (p *publisher) rewrite(recs []rec, own []string) error {
 			p.unmapped = append(p.unmapped, value)
 		}
 	}
-	if len(unknownTypes) == 0 {
-		return p.emitKnown(recs, &values, nil, "")
-	}
-	return p.emitKnown(recs, &values, unknownTypes, whyUnknown(v.Why))
-}
-
-// knownPart returns the values of the families that are known, and the record types of the others.
-func knownPart(v *tree.Value) (known answer, unknownTypes []string) {
-	for i, into := range [...]*[]string{tree.IPv4: &known.v4, tree.IPv6: &known.v6} {
-		if v.Families[i].IsUnknown {
-			unknownTypes = append(unknownTypes, [...]string{tree.IPv4: endpoint.RecordTypeA, tree.IPv6: endpoint.RecordTypeAAAA}[i])
-		} else {
-			*into = v.Families[i].Addresses
-		}
-	}
-	if v.Host != "" && len(unknownTypes) == 0 {
-		known.host = []string{v.Host}
-	}
-	return known, unknownTypes
+	return p.emitKnown(recs, v)
 }
 
 // emitKnown publishes a target's values instead of the records. If the address of one family is unknown, the existing records of that
 // family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
-func (p *publisher) emitKnown(recs []rec, values *answer, unknownTypes []string, why string) error {
-	if slices.Contains(values.host, p.host.name) {
+func (p *publisher) emitKnown(recs []rec, v tree.Value) error {
+	if v.HasUnknown() {
+		v.Host = ""
+	}
+	if v.Host == p.host.name {
 		return p.holdAddresses(recs, "a CNAME cannot point to itself; add a separate rule for the name of the target")
 	}
-	if own := p.ownIPv6(recs); len(own) > 0 {
-		values = values.withIPv6(own)
-		unknownTypes = slices.DeleteFunc(unknownTypes, onlyType(endpoint.RecordTypeAAAA))
+	if own := p.ownIPv6(recs); len(own) > 0 && v.Host == "" {
+		v.Families[tree.IPv6] = tree.Family{Addresses: own}
 	}
-	if len(unknownTypes) == 0 {
-		p.emitAnswer(recs, values)
+	unknown := slices.IndexFunc(v.Families[:], func(f tree.Family) bool { return f.IsUnknown })
+	if unknown < 0 {
+		p.emitAnswer(recs, v)
 		return nil
 	}
-	p.verdict.reason = why
+	p.verdict.reason = "the address of target " + p.verdict.winner.answer.name + " is unknown: " + v.Why
 	cnames, err := p.existing(&recs[0], onlyType(endpoint.RecordTypeCNAME))
 	if err != nil {
 		return err
 	}
-	if len(cnames) > 0 || len(values.v4)+len(values.v6) == 0 {
-		return p.holdAddresses(recs, why)
+	if v.Families[unknown] = (tree.Family{}); len(cnames) > 0 || v.HasUnknown() || v.IsEmpty() {
+		return p.holdAddresses(recs, p.verdict.reason)
 	}
-	p.emitAnswer(recs, values)
-	return p.hold(&recs[0], onlyType(unknownTypes[0])) // only one family is unknown
+	p.emitAnswer(recs, v)
+	return p.hold(&recs[0], onlyType(addressTypeOf(unknown)))
 }
 
 // allowsOfMember implements tree.Question.Allows.

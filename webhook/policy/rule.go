@@ -78,9 +78,7 @@ func compile(c Config) *Policy {
 		fingerprint:            c.fingerprint(),
 	}
 	for _, n := range tree.New(c.Targets, tree.Input{}, nil).Nodes() {
-		a := answerOf(n.Values)
-		a.name, a.private, a.target = n.Name(), n.MayBePrivate, n
-		p.targets[a.name] = a
+		p.targets[n.Name()] = &answer{tree.ValueOf(n.Values), n.Name(), n.MayBePrivate, n}
 	}
 
 	for _, v := range c.Views {

@@ -111,7 +111,7 @@ func stateOf(m *Node, v *Value, isUsed, serves bool) string {
 		return fmt.Sprintf("is not known to work (its health check has never succeeded with these settings: %v)", m.results[m.unchecked[0]].Err)
 	case m.state == health.Unknown, m.isUnproven && !isUsed:
 		return "is not known to work"
-	case isUsed && v.isEmpty():
+	case isUsed && v.IsEmpty():
 		return "has no address for this name"
 	case isUsed && !serves:
 		return "has no address that the view allows (" + v.String() + ")"

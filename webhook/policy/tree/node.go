@@ -92,7 +92,7 @@ func (n *Node) choose(now time.Time) {
 		n.isTentative, n.awaitsMember = slices.ContainsFunc(c.preferredTo(n, n.chosen), isAwaited), slices.ContainsFunc(n.members, isAwaited)
 		n.memory.IsProvisional = isOpen && n.awaitsMember
 		if len(n.chosen) == 0 { // a member that is not known to work is better than no address
-			n.chosen = c.choose(n, n.membersWhere(func(m *Node) bool { return m.state != health.Down && !m.value.isEmpty() }), nil)
+			n.chosen = c.choose(n, n.membersWhere(func(m *Node) bool { return m.state != health.Down && !m.value.IsEmpty() }), nil)
 		}
 	}
 	n.isTentative = n.isTentative || slices.ContainsFunc(n.chosen, (*Node).IsTentative)
@@ -123,21 +123,21 @@ func (n *Node) inheritHealth() {
 func (n *Node) read(r Reading) {
 	if r.HasUnknown() {
 		r.Why = cmp.Or(r.Why, "nothing has been read yet")
-	} else if r.isEmpty() { // that must not delete its names
+	} else if r.IsEmpty() { // that must not delete its names
 		r.Value = Unknown(WhyNoAddress)
 	}
 	last := ValueOf(n.memory.Last)
 	n.reading, n.usable, n.why = r, r.Value, r.Why
-	if r.isEmpty() || r.Why != "" && !r.HasUnknown() {
+	if r.IsEmpty() || r.Why != "" && !r.HasUnknown() {
 		n.state = health.Unknown
 	}
 	for i, f := range r.Families {
 		if f.IsUnknown || r.Down[i] != "" {
-			mayExist := !r.isEmpty() || last.isEmpty() || len(last.Families[i].Addresses) > 0 || last.Host != ""
+			mayExist := !r.IsEmpty() || last.IsEmpty() || len(last.Families[i].Addresses) > 0 || last.Host != ""
 			n.usable.Families[i] = Family{Addresses: last.Families[i].Addresses, IsUnknown: r.Down[i] == "" && mayExist}
 		}
 	}
-	if n.usable.isEmpty() {
+	if n.usable.IsEmpty() {
 		n.usable.Host = last.Host
 	}
 	// Most clients need IPv4, whereas an IPv6 prefix is often missing for a moment.
@@ -147,7 +147,7 @@ func (n *Node) read(r Reading) {
 	}
 	n.usable.PrefixLength = cmp.Or(r.PrefixLength, n.memory.PrefixLength)
 	n.memory.Last, n.memory.PrefixLength = n.usable.All(), n.usable.PrefixLength
-	if n.usable.isEmpty() {
+	if n.usable.IsEmpty() {
 		n.usable = Unknown(n.why)
 		n.usable.IsPending = r.IsPending
 	}
@@ -266,7 +266,7 @@ func (n *Node) HasSettingsOf(o *Node) bool { return n != nil && n.fingerprint ==
 // Equals reports whether both publish the same, and for the same reasons. n may be nil.
 func (n *Node) Equals(o *Node) bool {
 	return n == o || n.HasSettingsOf(o) && n.state == o.state && n.isTentative == o.isTentative && n.isUnproven == o.isUnproven &&
-		n.value.equals(&o.value) && n.reading.equals(&o.reading.Value) && n.reading.IsGone == o.reading.IsGone &&
+		n.value.Equals(&o.value) && n.reading.Equals(&o.reading.Value) && n.reading.IsGone == o.reading.IsGone &&
 		slices.Equal(n.memory.Chosen, o.memory.Chosen) && slices.EqualFunc(n.members, o.members, (*Node).Equals) &&
 		maps.EqualFunc(n.results, o.results, health.Result.Equals) && (!n.usesOwn || !n.LooksUp || n.lookups == o.lookups)
 }

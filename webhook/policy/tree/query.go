@@ -37,7 +37,7 @@ const (
 // isServedBy reports whether a value gives the name an address, or may do so once it is known. A host name that has never been found
 // does not.
 func (q query) isServedBy(v *Value) bool {
-	if v.HasUnknown() && v.isEmpty() {
+	if v.HasUnknown() && v.IsEmpty() {
 		return v.Via == nil || v.IsPending
 	}
 	return v.Host != "" || v.HasUnknown() || len(q.allowed(v, IPv4))+len(q.allowed(v, IPv6)) > 0

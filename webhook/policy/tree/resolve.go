@@ -91,7 +91,7 @@ func (r *Resolve) derive(n *Node, q query) Value {
 		return source
 	}
 	found := ValueOf(lookup.Addresses)
-	if found.isEmpty() {
+	if found.IsEmpty() {
 		found = Unknown(cmp.Or(lookup.Problem, source.Host+" is being looked up"))
 		found.IsPending = lookup.Problem == ""
 	}

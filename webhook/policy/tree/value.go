@@ -66,12 +66,13 @@ func (v *Value) All() []string {
 
 func (v *Value) String() string { return strings.Join(v.All(), ", ") }
 
-func (v *Value) isEmpty() bool {
+// IsEmpty reports whether there is neither an address nor a host name.
+func (v *Value) IsEmpty() bool {
 	return v.Host == "" && len(v.Families[IPv4].Addresses)+len(v.Families[IPv6].Addresses) == 0
 }
 
 // mayExist reports whether the value has something to publish, or may have once it is known.
-func (v *Value) mayExist() bool { return !v.isEmpty() || v.HasUnknown() }
+func (v *Value) mayExist() bool { return !v.IsEmpty() || v.HasUnknown() }
 
 // HasUnknown reports whether a family is unknown.
 func (v *Value) HasUnknown() bool { return v.Families[IPv4].IsUnknown || v.Families[IPv6].IsUnknown }
@@ -88,8 +89,8 @@ func (v Value) normalized() Value {
 	return v
 }
 
-// equals reports whether both publish the same.
-func (v *Value) equals(o *Value) bool {
+// Equals reports whether both publish the same.
+func (v *Value) Equals(o *Value) bool {
 	return v.Host == o.Host && v.PrefixLength == o.PrefixLength && slices.EqualFunc(v.Families[:], o.Families[:], func(a, b Family) bool {
 		return a.IsUnknown == b.IsUnknown && slices.Equal(a.Addresses, b.Addresses)
 	})
