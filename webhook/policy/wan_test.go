@@ -144,7 +144,8 @@ func TestRewriteToTheSite(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := adjust(t, c.config, policy.Facts{Targets: sites(c.config, c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
+			facts := policy.Facts{Targets: sites(c.config, c.v4, c.v6), Published: records(c.published...)}
+			r := adjust(t, c.config, facts, in(), ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), c.want...))
 			d := r.Decisions[1] // the first is about free.example.org
 			isRewrittenToSite := d.Action == policy.Rewrite && d.Target == "site"

@@ -192,7 +192,7 @@ func TestFailoverKeepsForeignRecords(t *testing.T) {
 
 	// The report ends with its cause.
 	r.apply(t, plan.Changes{Delete: []*endpoint.Endpoint{a("nobodys.example.org", "8.8.8.8")}})
-	sources := []*endpoint.Endpoint{a("nobodys.example.org", "10.0.0.1"), a("ours.example.org", "10.0.0.1"), a("theirs.example.org", "10.0.0.1")}
+	sources := eps{a("nobodys.example.org", "10.0.0.1"), a("ours.example.org", "10.0.0.1"), a("theirs.example.org", "10.0.0.1")}
 	for _, left := range []int{1, 0} {
 		r.adjust(t, sources[:2+left]...)
 		r.failOver(t)

@@ -32,7 +32,7 @@ func (p *Provider) FailOver(ctx context.Context) (immediate.Moved, error) {
 // Readdress is like FailOver, for the new addresses of objects.
 func (p *Provider) Readdress(ctx context.Context) (immediate.Moved, error) {
 	c := &p.config
-	if !c.Failover || c.Changes == nil || c.Claims == nil || c.Claims.Synced() != nil || c.Registry.IgnoresZones() {
+	if !c.Failover || c.Changes == nil || c.Claims == nil || p.facts.hasUnreadObjects() || c.Registry.IgnoresZones() {
 		return immediate.Moved{}, nil
 	}
 	return p.updater.FollowObjects(ctx, p.immediate, c.Changes())

@@ -18,7 +18,8 @@ func (s Static) traits() Traits {
 	t := Traits{Text: strings.Join(s, ", "), Values: values, MayBePrivate: slices.ContainsFunc(values, privateip.IsText)}
 	t.lacksIPv6 = len(v.Families[IPv4].Addresses) > 0 && len(v.Families[IPv6].Addresses) == 0
 	if len(values) > 0 && max(len(v.Families[IPv4].Addresses), len(v.Families[IPv6].Addresses)) < 2 {
-		t.whySingle = "requires several static addresses of one family, or a place in first or all, because a name's last address is never removed"
+		t.whySingle = "requires several static addresses of one family, or a place in first or all, " +
+			"because a name's last address is never removed"
 	}
 	return t
 }

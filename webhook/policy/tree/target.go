@@ -160,7 +160,8 @@ func (all Targets) Validate(name string, errs *setting.Errors) {
 	}
 	switch {
 	case len(set) == 0:
-		errs.Add(path+"static", "", "must be IPv4 and IPv6 addresses, or one host name; or use one of these instead: "+strings.Join(others[1:], ", "))
+		errs.Add(path+"static", "", "must be IPv4 and IPv6 addresses, or one host name; or use one of these instead: "+
+			strings.Join(others[1:], ", "))
 		return
 	case len(set) > 1:
 		errs.Add(path+set[1], "", "set only one of "+strings.Join(set, " and ")+"; give the other one a target of its own")

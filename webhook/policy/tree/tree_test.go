@@ -256,7 +256,8 @@ func TestACommandKeepsAStoredFailure(t *testing.T) {
 	var stored tree.Memory
 	err := json.Unmarshal(s.stored, &stored)
 	in := tree.Input{Read: func(name string) tree.Reading { return s.readings[name] }, Now: s.now}
-	if got := tree.Describe(s.state.With(stored).Next(in).Node("t"), tree.Question{}).Text; err != nil || !strings.Contains(got, "checked is down") {
+	got := tree.Describe(s.state.With(stored).Next(in).Node("t"), tree.Question{}).Text
+	if err != nil || !strings.Contains(got, "checked is down") {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
@@ -270,7 +271,8 @@ func TestEachMemberIsDescribed(t *testing.T) {
 		{"fiber=" + fiber, "target t: fiber works again, and can be used from 00:05:00 UTC; lte is used (198.51.100.1)"},
 	} {
 		s.step(t, step[0])
-		if got := tree.Describe(s.node, tree.Question{}); got.Text != step[1] || (got.Failures != nil) != strings.Contains(got.Text, "lte is used") {
+		got := tree.Describe(s.node, tree.Question{})
+		if got.Text != step[1] || (got.Failures != nil) != strings.Contains(got.Text, "lte is used") {
 			t.Errorf("got %+v, want %q", got, step[1])
 		}
 	}

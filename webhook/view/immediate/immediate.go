@@ -152,7 +152,8 @@ func (j *job) add(p *Provider, n Name, decided func(backend.Key) []string, snaps
 }
 
 // carryOut makes the changes of all jobs that their limits allow, in one call of the gate. listErr is why zones are missing.
-func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapshot *zones.Snapshot, listErr error) (moved Moved, err error) {
+func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapshot *zones.Snapshot, listErr error) (Moved, error) {
+	var moved Moved
 	var entries []*write.Entry
 	u.mu.Lock()
 	for _, j := range jobs {
@@ -164,7 +165,8 @@ func (u *Updater) carryOut(ctx context.Context, p *Provider, jobs []*job, snapsh
 	}
 	u.mu.Unlock()
 
-	if err = listErr; len(entries) > 0 {
+	err := listErr
+	if len(entries) > 0 {
 		err = errors.Join(p.Gate(ctx, entries, snapshot, write.FromWebhook), listErr)
 	}
 	synchronizedAt := p.SynchronizedAt()
