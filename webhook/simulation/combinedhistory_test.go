@@ -97,6 +97,8 @@ type source struct {
 	wasUnknown bool
 	// missedFailover means that a source has died after this one became unknown, so this one may have been unable to take over.
 	missedFailover bool
+	diedAt         time.Time
+	diedTogether   bool // with another source, so its check may only just have begun to fail when that one was found dead
 }
 
 // sources has the sources that have changed, by their numbers. It is immutable.
@@ -122,8 +124,14 @@ func (all sources) after(c *sourceChange) sources {
 	if c.Moves {
 		s.generation++
 	}
-	next := sources{}
+	if c.Condition.isDead() {
+		s.diedAt = time.Now()
+	}
+	next, detection := sources{}, combinedCheck().Every*time.Duration(combinedCheck().Failures)
 	for number, other := range all {
+		if number != c.Number && c.Condition.isDead() && time.Since(other.diedAt) < detection {
+			s.diedTogether, other.diedTogether = true, true
+		}
 		other.missedFailover = other.missedFailover || other.wasUnknown && c.Condition.isDead()
 		next[number] = other
 	}

@@ -51,7 +51,8 @@ func justifiedMembers(byMember [][]contribution) (selected []contribution) {
 			all[i].isReserve = all[i].isReserve || len(selected) > 0
 		}
 		selected = append(selected, all...)
-		if slices.ContainsFunc(all, func(c contribution) bool { return !c.wasDead && (!c.isReserve || !c.missedFailover) }) {
+		wasUnknown := len(selected) > len(all) && slices.ContainsFunc(all, func(c contribution) bool { return c.diedTogether })
+		if !wasUnknown && slices.ContainsFunc(all, func(c contribution) bool { return !c.wasDead && (!c.isReserve || !c.missedFailover) }) {
 			break
 		}
 	}
