@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/server/events"
@@ -86,13 +87,14 @@ func (s *Server) publishNewAddresses(ctx context.Context) {
 
 // keepUpdating calls update until ctx ends: at each signal of the channel that it returns, and otherwise after updateInterval.
 func keepUpdating(ctx context.Context, update func() (changed <-chan struct{}, err error)) {
-	for backoff := updateInterval; ctx.Err() == nil; {
+	for failures := 0; ctx.Err() == nil; {
 		changed, err := update()
 		pause := updateInterval
 		if err != nil {
-			pause, backoff = backoff, min(2*backoff, longestBackoff)
+			pause = sleep.Doubled(updateInterval, longestBackoff, failures)
+			failures++
 		} else {
-			backoff = updateInterval
+			failures = 0
 		}
 		select {
 		case <-ctx.Done():
