@@ -272,6 +272,9 @@ func TestTheLimitIsForEachTargetAndPostponedChangesAreMade(t *testing.T) {
 		s.views[0].Rules[0] = policy.Rule{Match: policy.Match{Hosts: []string{"other.example.org"}}, Action: policy.Rewrite, Target: "other"}
 		r := start(t, s)
 		r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"), a("other.example.org", "10.0.0.1"))
+		for range 5 { // attempts that move nothing must not use up the limit
+			r.failOver(t)
+		}
 		for i, want := range []immediate.Moved{{Records: 1}, {Records: 1}, {Records: 1}, {Put: true}, {Put: true}} {
 			addresses["site"] = fmt.Sprint("8.8.8.", i+1)
 			if moved := r.failOver(t); moved != want {

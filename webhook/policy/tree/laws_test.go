@@ -198,3 +198,18 @@ func TestATargetKnowsItsFormerAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestAReturningAddressIsRemembered(t *testing.T) {
+	s := newSite(tree.Target{First: []string{"fiber"}}, nil)
+	for i := range 100 {
+		if i%20 == 0 {
+			s.step(t, "fiber="+one)
+		}
+		s.step(t, fmt.Sprint("fiber=198.51.100.", 100+i))
+	}
+	for address, want := range map[string]bool{one: true, "198.51.100.198": true, "198.51.100.100": false} {
+		if got := s.state.HasHad("fiber", nil, []string{address}); got != want {
+			t.Errorf("%s is remembered: got %t, want %t", address, got, want)
+		}
+	}
+}
