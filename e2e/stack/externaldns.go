@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
+	"slices"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // ExternalDNSConfig describes how one external-dns runs.
@@ -27,6 +31,76 @@ type ExternalDNSConfig struct {
 	Policy     string        // default "sync"
 	Interval   time.Duration // between two synchronizations; default 900 ms, which results in one a second
 	ExtraArgs  []string
+}
+
+func (c *ExternalDNSConfig) owner() string { return cmp.Or(c.Owner, "e2e") }
+
+// flags returns the flags that external-dns would also have in a pod.
+func (c *ExternalDNSConfig) flags() []string {
+	args := slices.Clone(c.Provider)
+	if args == nil {
+		args = []string{"--provider=webhook", "--webhook-provider-url=" + c.WebhookURL}
+	}
+	args = append(args,
+		"--registry="+cmp.Or(c.Registry, "txt"),
+		"--txt-owner-id="+c.owner(),
+		"--policy="+cmp.Or(c.Policy, "sync"),
+		"--interval="+cmp.Or(c.Interval, 900*time.Millisecond).String(),
+	)
+	if c.Version == "v0.20" {
+		args = append(args, "--annotation-prefix=external-dns.alpha.kubernetes.io/")
+	} else {
+		args = append(args, "--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix")
+	}
+	if !c.NoPrefix {
+		args = append(args,
+			"--txt-prefix="+cmp.Or(c.TXTPrefix, "_owner-%{record_type}."),
+			"--txt-wildcard-replacement="+cmp.Or(c.Wildcard, "any"),
+		)
+	}
+	if c.Namespace != "" {
+		args = append(args, "--namespace="+c.Namespace)
+	}
+
+	sources := c.Sources
+	if len(sources) == 0 {
+		sources = []string{"ingress", "service"}
+	}
+	for _, source := range sources {
+		args = append(args, "--source="+source)
+	}
+	return append(args, c.ExtraArgs...)
+}
+
+// DescribePod creates the object of the pod in which the chart would run an external-dns and a webhook, which both run as local processes.
+// It returns the webhook's settings with a free port, and with the name of that pod.
+func (a *APIServer) DescribePod(ctx context.Context, w WebhookConfig, dns ExternalDNSConfig) (_ WebhookConfig, err error) {
+	if w.APIPort == 0 {
+		if w.APIPort, err = FreePort(); err != nil {
+			return w, err
+		}
+	}
+	dns.WebhookURL = fmt.Sprintf("http://127.0.0.1:%d/labels", w.APIPort)
+	release := "v0.24.0"
+	if dns.Version == "v0.20" {
+		release = "v0.20.0"
+	}
+	env, err := a.CreatePod(ctx, corev1.Container{Name: "external-dns", Image: "external-dns:" + release, Args: dns.flags()})
+	w.Env = append(slices.Clip(w.Env), env...)
+	return w, err
+}
+
+// CreatePod creates a pod that never runs, and returns the variables with which a program finds it.
+func (a *APIServer) CreatePod(ctx context.Context, containers ...corev1.Container) (env []string, err error) {
+	const namespace = metav1.NamespaceDefault
+	if err := a.ApplyYAML(ctx, "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: default}}"); err != nil {
+		return nil, err
+	}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "dns-"}, Spec: corev1.PodSpec{Containers: containers}}
+	if pod, err = a.Clientset.CoreV1().Pods(namespace).Create(ctx, pod, metav1.CreateOptions{}); err != nil {
+		return nil, err
+	}
+	return []string{"POD_NAMESPACE=" + namespace, "POD_NAME=" + pod.Name, "POD_UID=" + string(pod.UID)}, nil
 }
 
 // ExternalDNS is a running external-dns.
@@ -52,49 +126,15 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 		}
 	}
 
-	owner := cmp.Or(c.Owner, "e2e")
 	address := fmt.Sprintf("127.0.0.1:%d", port)
-	args := c.Provider
-	if args == nil {
-		args = []string{"--provider=webhook", "--webhook-provider-url=" + c.WebhookURL}
-	}
-	args = append(args,
-		"--metrics-address="+address,
-		"--registry="+cmp.Or(c.Registry, "txt"),
-		"--txt-owner-id="+owner,
-		"--policy="+cmp.Or(c.Policy, "sync"),
-		"--interval="+cmp.Or(c.Interval, 900*time.Millisecond).String(),
-	)
-	if c.Version == "v0.20" {
-		args = append(args, "--annotation-prefix=external-dns.alpha.kubernetes.io/")
-	} else {
-		args = append(args, "--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix")
-	}
-	if !c.NoPrefix {
-		args = append(args,
-			"--txt-prefix="+cmp.Or(c.TXTPrefix, "_owner-%{record_type}."),
-			"--txt-wildcard-replacement="+cmp.Or(c.Wildcard, "any"),
-		)
-	}
+	args := append(c.flags(), "--metrics-address="+address)
 	if c.Kubeconfig != "" {
 		args = append(args, "--kubeconfig="+c.Kubeconfig)
 	}
-	if c.Namespace != "" {
-		args = append(args, "--namespace="+c.Namespace)
-	}
-
-	sources := c.Sources
-	if len(sources) == 0 {
-		sources = []string{"ingress", "service"}
-	}
-	for _, source := range sources {
-		args = append(args, "--source="+source)
-	}
-
 	e := &ExternalDNS{URL: "http://" + address}
 	ready := AnswersOK(http.DefaultClient, "http://"+address+"/healthz")
-	cmd := exec.Command(program, append(args, c.ExtraArgs...)...)
-	e.Part, err = s.Start(ctx, cmp.Or(c.Name, "external-dns-"+owner), ready, cmd)
+	cmd := exec.Command(program, args...)
+	e.Part, err = s.Start(ctx, cmp.Or(c.Name, "external-dns-"+c.owner()), ready, cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -160,6 +160,7 @@ func (a *APIServer) WebhookIdentity(ctx context.Context, extra ...rbacv1.PolicyR
 	return a.Identity(ctx, "spokedns-webhook", append([]rbacv1.PolicyRule{
 		{APIGroups: []string{""}, Resources: []string{"services", "namespaces"}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
+		{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"get"}},
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: read},
 		{APIGroups: []string{"gateway.networking.k8s.io"}, Verbs: read, Resources: []string{
 			"gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes", "tcproutes", "udproutes",

@@ -12,6 +12,7 @@ type Changes struct {
 	Version uint64          // increases with each change
 	Recent  []Change        // the latest changes, oldest first; must not be modified
 	Next    <-chan struct{} // closed at the next change
+	Stirred uint64          // the last version that no change of an object has caused
 }
 
 // Change is the change of one object.
@@ -28,6 +29,7 @@ const keptChanges = 100
 
 type changes struct {
 	version uint64
+	stirred uint64
 	recent  []Change
 	next    chan struct{} // nil if no caller waits
 }
@@ -82,6 +84,12 @@ func mayHaveRecords(c *Claim) bool {
 	return c != nil && len(c.Hosts)+len(c.Unserved)+len(c.Targets) > 0
 }
 
+// stir adds a change of something other than an object.
+func (c *changes) stir() {
+	c.signal()
+	c.stirred = c.version
+}
+
 func (c *changes) signal() {
 	c.version++
 	if c.next != nil {
@@ -94,5 +102,5 @@ func (c *changes) latest() Changes {
 	if c.next == nil {
 		c.next = make(chan struct{})
 	}
-	return Changes{c.version, c.recent, c.next}
+	return Changes{c.version, c.recent, c.next, c.stirred}
 }

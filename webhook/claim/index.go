@@ -133,7 +133,7 @@ func (x *Index) Changes() Changes {
 func (x *Index) Stir() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.changes.signal()
+	x.changes.stir()
 }
 
 // Get returns the claim of an object, or nil.
@@ -170,7 +170,7 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 	}
 	watched[kind] = state
 	x.watched = watched
-	x.changes.signal()
+	x.changes.stir()
 }
 
 // lastKnown returns the claims of the last moment at which a kind was readable, or nil if it had no objects then. It must be called before

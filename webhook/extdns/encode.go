@@ -1,10 +1,10 @@
 package extdns
 
 import (
+	"bytes"
+	"encoding/json"
 	"iter"
-	"slices"
 
-	"github.com/segmentio/encoding/json"
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
@@ -19,20 +19,28 @@ func Encode(endpoints iter.Seq[*endpoint.Endpoint], size int) []byte {
 }
 
 // listWriter encodes an array of endpoints one by one, so that they are never all in memory.
-type listWriter struct{ text []byte }
+type listWriter struct {
+	text    bytes.Buffer
+	encoder *json.Encoder
+}
 
-func newListWriter() *listWriter { return &listWriter{text: []byte("[")} }
+func newListWriter() *listWriter {
+	w := &listWriter{}
+	w.encoder = json.NewEncoder(&w.text)
+	w.text.WriteByte('[')
+	return w
+}
 
-func (w *listWriter) isEmpty() bool { return len(w.text) == len("[") }
+func (w *listWriter) isEmpty() bool { return w.text.Len() == len("[") }
 
-func (w *listWriter) grow(size int) { w.text = slices.Grow(w.text, size) }
+func (w *listWriter) grow(size int) { w.text.Grow(size) }
 
 func (w *listWriter) add(e *endpoint.Endpoint) {
 	if !w.isEmpty() {
-		w.text = append(w.text, ',')
+		w.text.WriteByte(',')
 	}
-	// Each synchronization encodes all names twice, and encoding/json needs three times as long.
-	w.text, _ = json.Append(w.text, e, json.EscapeHTML|json.SortMapKeys) // the type has nothing that cannot be encoded
+	_ = w.encoder.Encode(e) // the type has nothing that cannot be encoded
+	w.text.Truncate(w.text.Len() - len("\n"))
 }
 
-func (w *listWriter) end() []byte { return append(w.text, "]\n"...) }
+func (w *listWriter) end() []byte { return append(w.text.Bytes(), "]\n"...) }

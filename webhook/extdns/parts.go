@@ -3,12 +3,12 @@ package extdns
 import (
 	"bufio"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
 	"iter"
 	"strings"
 
-	"github.com/goccy/go-json"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 )
@@ -59,7 +59,7 @@ type partReader struct {
 
 func newPartReader(in *body) *partReader {
 	r := &partReader{body: in, value: io.LimitedReader{R: bufio.NewReaderSize(in, readSize), N: defaultMaxBody}}
-	r.Decoder = json.NewDecoder(&r.value) // each synchronization decodes all names, and encoding/json needs twice as long
+	r.Decoder = json.NewDecoder(&r.value)
 	return r
 }
 

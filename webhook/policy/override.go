@@ -213,10 +213,15 @@ func (req *request) readOverrides(p *Policy, disregarded []string) {
 
 	// external-dns's own annotation ttl is no override, but has the same format.
 	if !req.usesProperties() { // neither a DNSEndpoint nor an unwatched object
-		var parsed overrideValues
-		_ = parseTTL(&parsed, req.texts.recordTTL) // external-dns reports errors in this annotation
-		req.ttl = parsed.ttl
+		req.ttl = AnnotatedTTL(req.texts.recordTTL)
 	}
+}
+
+// AnnotatedTTL returns the TTL for a value of external-dns's annotation ttl, or 0.
+func AnnotatedTTL(text string) endpoint.TTL {
+	var parsed overrideValues
+	_ = parseTTL(&parsed, text) // external-dns reports errors in this annotation
+	return parsed.ttl
 }
 
 // reportIneffective reports the annotations of a claim that look like overrides, but have no effect.

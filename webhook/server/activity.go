@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -21,6 +22,8 @@ const (
 	maxSilence = 5 * time.Minute
 	// minEventInterval is a little less than the default --min-event-sync-interval of external-dns.
 	minEventInterval = 4 * time.Second
+	// workingSilence is how long an external-dns that synchronizes each second needs at most between two requests.
+	workingSilence = 5 * time.Second
 )
 
 // activity notices whether external-dns runs. One of its requests can stay open for minutes.
@@ -32,6 +35,7 @@ type activity struct {
 	openRequests int
 	working      int       // the open requests that do not wait for a change
 	last         time.Time // when a request last began or ended
+	isClosed     bool      // a connection was closed since a request last began, as when external-dns exits
 
 	synchronizations int
 	lastBegan        time.Time     // when the last synchronization began
@@ -61,7 +65,7 @@ func (a *activity) begin(isSynchronization bool) {
 	if isSynchronization {
 		a.measureInterval(time.Now())
 	}
-	a.openRequests, a.last = a.openRequests+1, time.Now()
+	a.openRequests, a.last, a.isClosed = a.openRequests+1, time.Now(), false
 }
 
 // measureInterval notes the pause before a synchronization that begins now. With --events, external-dns also synchronizes after each
@@ -84,6 +88,19 @@ func (a *activity) end() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.openRequests, a.last = a.openRequests-1, time.Now()
+}
+
+func (a *activity) noteConnection(_ net.Conn, state http.ConnState) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.isClosed = a.isClosed || state == http.StateClosed
+}
+
+// isRunning reports whether external-dns waits for a response, or is about to send its next request.
+func (a *activity) isRunning() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.openRequests > 0 || !a.isClosed && time.Since(a.last) < workingSilence
 }
 
 func (a *activity) addWorking(requests int) {

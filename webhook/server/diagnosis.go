@@ -44,6 +44,7 @@ func (s *Server) State(ctx context.Context) *diagnosis.State {
 	judge := s.Judge()
 	state.HasNewSite = s.sites.anyNew(func(site wanip.Snapshot) bool { return site.IsStarting || site.IPv4.Kind == wanip.Known })
 	state.Health, state.Config, state.Manages = source.Health(), s.Configuration(), s.manages()
+	state.WhyNamesWait = judge.WhyNamesWait()
 	state.Knowledge, state.Rows, state.Examiner = judge.Knowledge(), judge.Rows(), judge.Examiner(nil)
 	if s.watcher != nil && (s.copies == nil || s.copies.OfCluster) && state.Health.Standby == "" {
 		state.Cluster = s.clusterState(ctx)

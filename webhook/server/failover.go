@@ -68,15 +68,15 @@ func (s *Server) moveRecords(ctx context.Context) (immediate.Moved, error) {
 	return moved, err
 }
 
-// publishNewAddresses gives names the new addresses of their objects as soon as these are known, until ctx ends. After each update it
-// pauses for as long as the update took. external-dns's next synchronization reports the errors.
-func (s *Server) publishNewAddresses(ctx context.Context) {
+// followObjects publishes the new addresses and new names of objects as soon as these are known, until ctx ends. After each update it
+// pauses for as long as the update took, so that a burst of changes shares few requests. The next synchronization reports the errors.
+func (s *Server) followObjects(ctx context.Context) {
 	keepUpdating(ctx, func() (<-chan struct{}, error) {
 		changed, start := s.watcher.Changes().Next, time.Now()
 		err := s.whileLeading(ctx, func(ctx context.Context) error {
-			moved, err := s.Current().Readdress(ctx)
+			moved, err := s.Current().FollowObjects(ctx)
 			if moved.Records > 0 || err != nil {
-				s.log.DebugContext(ctx, "new addresses of objects", "records", moved.Records, "took", time.Since(start), "error", err)
+				s.log.DebugContext(ctx, "changes of objects", "records", moved.Records, "took", time.Since(start), "error", err)
 			}
 			return err
 		})

@@ -108,23 +108,28 @@ func (l *listeners) close() error {
 	return err
 }
 
+// connectionObserver is http.Server.ConnState.
+type connectionObserver = func(net.Conn, http.ConnState)
+
 // serve serves until ctx ends and running requests of external-dns are completed. Operations and pages are served until it returns.
-func (l *listeners) serve(ctx context.Context, protocol, operations, pages http.Handler) error {
+// observe is told about the connections of external-dns.
+func (l *listeners) serve(ctx context.Context, protocol http.Handler, observe connectionObserver, operations, pages http.Handler) error {
 	const maxServers = 3 // for the protocol, operations and pages
 	failed := make(chan error, maxServers)
-	start := func(on net.Listener, h http.Handler) *http.Server {
+	start := func(on net.Listener, h http.Handler, observe connectionObserver) *http.Server {
 		s := httpserver.New(h, l.log)
+		s.ConnState = observe
 		go func() { failed <- s.Serve(on) }()
 		return s
 	}
 
 	if l.pages != nil {
-		pagesServer := start(l.pages, pages)
+		pagesServer := start(l.pages, pages, nil)
 		defer pagesServer.Close()
 	}
-	operationsServer := start(l.operations, operations)
+	operationsServer := start(l.operations, operations, nil)
 	defer operationsServer.Close()
-	server := start(l.protocol, protocol)
+	server := start(l.protocol, protocol, observe)
 
 	select {
 	case err := <-failed:

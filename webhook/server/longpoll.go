@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 const (
@@ -31,6 +32,10 @@ const (
 	// work that needs several synchronizations, such as restoring a record that was replaced manually.
 	idleRounds        = 3
 	idleWaitPerRecord = 1500 * time.Microsecond
+	// A synchronization that would only confirm what is published waits for a third of the idle wait, unless that is shorter than the tick
+	// of external-dns. It begins anyway if the changes are not examined within examinationTime.
+	postponementDivisor, minPostponement = 3, time.Second
+	examinationTime                      = 100 * time.Millisecond
 )
 
 // longPoll delays the response to external-dns's request for the records, with which a synchronization begins, until there is something to
@@ -97,8 +102,8 @@ func (l *longPoll) waitForWork(ctx context.Context, start time.Time, maxWait tim
 	if p != nil {
 		p.EndSynchronization() // this request begins the next one
 	}
-	hasWork := p == nil || !p.Quiet(changes.Version)
-	if hasWork {
+	w := &waiting{longPoll: l, p: p, changes: changes}
+	if hasWork := p == nil || !p.Quiet(changes.Version) && !w.postpone(untilMaxWait); hasWork {
 		l.noteEndOfWait(hasWork, events)
 		return
 	}
@@ -109,14 +114,14 @@ func (l *longPoll) waitForWork(ctx context.Context, start time.Time, maxWait tim
 	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && untilMaxWait.Err() == nil {
 		untilIdleWait, cancel := context.WithDeadline(ctx, start.Add(idleWait))
 		defer cancel()
-		isNoLongerIdle := func(time.Duration) bool { return l.events() != events || mayChangeByItself() }
-		changed = l.awaitChange(untilIdleWait, p, changes, isNoLongerIdle)
+		isNoLongerIdle := func(time.Duration) bool { return w.postponed == nil && (l.events() != events || mayChangeByItself()) }
+		changed = w.awaitChange(untilIdleWait, isNoLongerIdle)
 	} else {
 		const reservedListings = 3 // the wait leaves time for this many listings
 		isBudgetUsed := func(listing time.Duration) bool { return time.Since(start) > requestBudget-reservedListings*listing }
-		changed = l.awaitChange(untilMaxWait, p, changes, isBudgetUsed)
+		changed = w.awaitChange(untilMaxWait, isBudgetUsed)
 	}
-	l.noteEndOfWait(changed || mayChangeByItself(), events)
+	l.noteEndOfWait(changed || w.postponed != nil || mayChangeByItself(), events)
 }
 
 // idleWaitOf returns how long the response may be delayed if nothing has changed for a long time, and 0 otherwise.
@@ -126,12 +131,16 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
 		return 0
 	}
-	perRecord := cmp.Or(l.perRecord, idleWaitPerRecord)
-	idleWait := min(l.idleWait, time.Duration(p.LastLabelled().Len())*perRecord)
+	idleWait := min(l.idleWait, l.waitBySize(p))
 	if l.unchanged == idleRounds && idleWait > l.maxWait { // the first long wait
 		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
 	}
 	return idleWait
+}
+
+// waitBySize returns a time that grows with the cost of a synchronization.
+func (l *longPoll) waitBySize(p *view.Provider) time.Duration {
+	return time.Duration(p.LastLabelled().Len()) * cmp.Or(l.perRecord, idleWaitPerRecord)
 }
 
 // noteEndOfWait stores how a wait has ended. events is the number of watch events at the start of that wait.
@@ -147,51 +156,6 @@ func (l *longPoll) noteEndOfWait(changed bool, events uint64) {
 		l.unchanged++
 	}
 	l.lastEvents = events
-}
-
-// awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or giveUp returns true.
-// giveUp is called with the duration of the last listing of the zones.
-func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, giveUp func(time.Duration) bool) bool {
-	// A check of the zones can begin a millisecond before the deadline of ctx, and a timeout would count as a failed listing. So checks get
-	// a context without that deadline, which is canceled instead.
-	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	defer cancel()
-	stop := context.AfterFunc(ctx, cancel)
-	defer stop()
-
-	_, listingTime := p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
-	records := p.LastLabelled()
-	l.prepareResponse(records)
-	for {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-changes.Next:
-			if !onlyUnreported(changes, l.changes()) {
-				readTime := time.Duration(records.Len()) * readTimePerRecord
-				time.Sleep(informerLag - readTime) // lets external-dns receive the change before it reads its sources
-			}
-			return true
-		case <-time.After(max(zoneCheckInterval, pollCostFactor*listingTime)):
-		}
-
-		var changedOrFailed bool
-		changedOrFailed, listingTime = p.CheckZones(checking)
-		zoneChanged := changedOrFailed && ctx.Err() == nil // a canceled check is no change
-		if zoneChanged || l.provider() != p || !p.Quiet(changes.Version) {
-			return true
-		}
-		if giveUp(listingTime) {
-			return false
-		}
-	}
-}
-
-// onlyUnreported reports whether the only change is a new object without an address. external-dns reports no endpoint for such an
-// object, so it does not have to receive the change first.
-func onlyUnreported(before, now claim.Changes) bool {
-	hasOneNewChange := now.Version == before.Version+1 && len(now.Recent) > len(before.Recent)
-	return hasOneNewChange && now.Recent[len(now.Recent)-1].Unreported
 }
 
 // waitOnStandby returns when this replica may write, or after standbyWait.
@@ -230,4 +194,79 @@ func (l *longPoll) noteDisconnect(waited time.Duration) {
 			"To avoid this, raise its --webhook-provider-read-timeout, or lower the webhook's --max-wait and --idle-wait",
 			"waited", waited, "maxWait", l.maxWait, "idleWait", l.idleWait)
 	}
+}
+
+// waiting is one wait of a leader that has nothing to do.
+type waiting struct {
+	*longPoll
+	p         *view.Provider
+	changes   claim.Changes    // those that need no synchronization now
+	postponed <-chan time.Time // nil until a synchronization is postponed; then it is due with the first element
+}
+
+// postpone reports whether the synchronization for w.changes can wait.
+func (w *waiting) postpone(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, examinationTime)
+	defer cancel()
+	postponement := min(w.waitBySize(w.p)/postponementDivisor, immediate.MaxPostponement)
+	if postponement < minPostponement || !w.p.MayPostpone(ctx, w.changes) {
+		return false
+	}
+	if w.postponed == nil {
+		w.postponed = time.After(postponement)
+	}
+	return true
+}
+
+// awaitChange returns true when a change of an object, a zone or the configuration needs a synchronization. It returns false when ctx ends
+// or giveUp returns true. giveUp is called with the duration of the last listing of the zones.
+func (w *waiting) awaitChange(ctx context.Context, giveUp func(time.Duration) bool) bool {
+	// A check of the zones can begin a millisecond before the deadline of ctx, and a timeout would count as a failed listing. So checks get
+	// a context without that deadline, which is canceled instead.
+	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, cancel)
+	defer stop()
+
+	_, listingTime := w.p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
+	records := w.p.LastLabelled()
+	if w.postponed == nil { // otherwise further changes are likely
+		w.prepareResponse(records)
+	}
+	for mayHaveWritten := false; ; {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-w.postponed:
+			return true
+		case <-w.changes.Next:
+			before, changedAt := w.changes, time.Now()
+			if w.changes, mayHaveWritten = w.longPoll.changes(), true; w.postpone(ctx) {
+				continue
+			}
+			if !onlyUnreported(before, w.changes) {
+				readTime := time.Duration(records.Len()) * readTimePerRecord
+				time.Sleep(informerLag - readTime - time.Since(changedAt)) // lets external-dns receive the change before it reads its sources
+			}
+			return true
+		case <-time.After(max(zoneCheckInterval, pollCostFactor*listingTime)):
+		}
+
+		var changedOrFailed bool
+		changedOrFailed, listingTime = w.p.CheckZones(checking)
+		zoneChanged := changedOrFailed && ctx.Err() == nil && !mayHaveWritten // a canceled check is no change
+		if zoneChanged || w.provider() != w.p || !w.p.Quiet(w.changes.Version) && !w.postpone(ctx) {
+			return true
+		}
+		if mayHaveWritten = false; giveUp(listingTime) {
+			return false
+		}
+	}
+}
+
+// onlyUnreported reports whether the only change is a new object without an address. external-dns reports no endpoint for such an
+// object, so it does not have to receive the change first.
+func onlyUnreported(before, now claim.Changes) bool {
+	hasOneNewChange := now.Version == before.Version+1 && len(now.Recent) > len(before.Recent)
+	return hasOneNewChange && now.Recent[len(now.Recent)-1].Unreported
 }

@@ -48,6 +48,7 @@ type Server struct {
 	watcher           *watch.Watcher // nil without a cluster
 	readResources     sync.Map       // has the resources as keys that the watcher has been allowed to read
 	activity          activity
+	ownPod            ownPod
 	openEvents        atomic.Pointer[events.Open] // nil while they are unknown
 	podEvents         events.Pod
 	podOutbox         events.Outbox
@@ -175,7 +176,7 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 	ownPages := s.withDiagnosis(page.Handler(s.PageSource, s.invocation.ProgramVersion))
 	pages := s.leadership.leaderPages(ownPages)
 	operations := l.operationsHandler(prometheus.GathererFunc(s.gatherInScope), &s.readyz, pages)
-	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operations, pages)
+	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), s.activity.noteConnection, operations, pages)
 }
 
 // start applies the first configuration, and works in the background until ctx ends. The caller calls stop after the last request.
@@ -224,7 +225,8 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
-		go s.publishNewAddresses(ctx)
+		go s.followObjects(ctx)
+		go s.ownPod.read(ctx, s.invocation.ReadExternalDNS, s.cluster)
 		go s.keepPodEvents(ctx)
 		go s.keepObjectEvents(ctx)
 		go s.keepDNSNames(ctx)
@@ -350,6 +352,10 @@ func (s *Server) newProvider(
 		c.NamespaceLabels = s.watcher.NamespaceLabels
 		c.IngressClasses = s.watcher.IngressClasses
 		c.LastDefaultClass = s.watcher.LastDefaultClass
+		if s.invocation.ReadExternalDNS != nil {
+			c.Prediction, c.AreCurrent = s.ownPod.predictionFor(f), s.watcher.AreCurrent
+			c.IsExternalDNSRunning = func() bool { return s.leadership.mayWrite() && s.activity.isRunning() }
+		}
 	}
 	return view.New(c)
 }

@@ -11,18 +11,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 // cluster is the API server and the external-dns of a history. All runs of the history use them, one after the other, because starting
@@ -36,6 +40,7 @@ type cluster struct {
 	sources     *manifest.Server // the API server as external-dns reaches it
 	client      *protocolClient
 	externalDNS *externaldns.ExternalDNS
+	allFlags    []string // of externalDNS
 	lastNetwork *network // each run has its own
 	webhooks    int      // how many webhooks have started on lastNetwork
 
@@ -69,10 +74,10 @@ const startupTime = 5 * time.Second
 func newCluster(ctx context.Context, h *history, log *slog.Logger, flags ...string) *cluster {
 	empty := manifest.None(schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"})
 	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
-	c.client = &protocolClient{}
+	c.client, c.allFlags = &protocolClient{}, append(h.flags(), flags...)
 	c.registry = ownership.New(h.file(h.Config).ExternalDNS)
 	ready := time.Now().Add(startupTime)
-	c.externalDNS = must(externaldns.New(ctx, append(h.flags(), flags...), "", c.sources.Config(), c.client))
+	c.externalDNS = must(externaldns.New(ctx, c.allFlags, "", c.sources.Config(), c.client))
 	time.Sleep(time.Until(ready))
 	return c
 }
@@ -111,6 +116,16 @@ func (c *cluster) synchronize(ctx context.Context, interval time.Duration) {
 	}
 }
 
+// readPod implements commandline.ReadExternalDNS. The longer interval of a history stands for an external-dns that is slow.
+func (c *cluster) readPod(context.Context, *rest.Config) (commandline.Predict, error) {
+	flags := append(slices.Clone(c.allFlags), "--interval=1s")
+	if c.Installation.Prefix == bothPrefixes {
+		flags = append(flags, "--"+externaldns.LegacyPrefixFlag)
+	}
+	pod := &core.PodSpec{Containers: []core.Container{{Image: "external-dns:v0.24.0", Args: flags}}}
+	return func(f *config.File) immediate.Prediction { return dryrun.Predict(pod, f) }, nil
+}
+
 // reuseBackends is the argument reopen of Server.Use for an ordinary reload.
 const reuseBackends = false
 
@@ -131,7 +146,7 @@ func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, 
 	// The jitter differs between replicas, but is the same in all runs of a history, also if shrinking removes objects.
 	ctx = sleep.WithSeed(ctx, fmt.Sprint(compact(c.Installation), c.webhooks))
 	ctx, cancel := context.WithCancel(ctx)
-	r := &replica{Server: must(server.New(&commandline.Invocation{}, f, c.api.config(), log, new(slog.LevelVar)))}
+	r := &replica{Server: must(server.New(&commandline.Invocation{ReadExternalDNS: c.readPod}, f, c.api.config(), log, new(slog.LevelVar)))}
 	handler, stop, err := r.StartOn(ctx, n.forWebhook(), f)
 	r.handler = must(handler, err)
 	r.stop = func() {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
 )
 
@@ -44,7 +45,43 @@ func generate(seed uint64) *history {
 	for i := range g.Steps {
 		g.Steps[i].IsStuck = g.Steps[i].Delete != "" && g.exposure.chance(40)
 	}
+	if g.exposure.chance(85) {
+		g.insertNewName()
+	}
 	return g.history
+}
+
+// insertNewName inserts a step that adds an object with a host of its own, which the webhook may publish without external-dns. Now and then,
+// the next step changes or deletes that object.
+func (g *generator) insertNewName() {
+	first := g.Rand
+	defer func() { g.Rand = first }()
+	g.Rand = g.exposure.Rand
+
+	g.count++
+	kinds := slices.DeleteFunc([]string{"ingress", "service", "httproute"}, func(kind string) bool {
+		return !slices.Contains(g.Installation.Sources, claim.Source(kind))
+	})
+	if len(kinds) == 0 {
+		kinds, g.Installation.Sources = []string{"ingress"}, append(g.Installation.Sources, "ingress")
+	}
+	g.hosts = []string{"new." + pick(g, parentZone, childZone)}
+	o := &object{
+		Name: "o" + strconv.Itoa(g.count), Kind: pick(g, kinds...), Namespace: pick(g, "a", "a", "b"), Hosts: g.hosts,
+		Labels: map[string]string{}, Annotations: map[string]string{},
+	}
+	g.drawFieldsOfKind(o)
+	steps := []step{{Put: o, Wait: time.Duration(pick(g, 0, 1, 6, 12, 25)) * time.Second}}
+	switch next := (step{Wait: time.Duration(pick(g, 0, 6, 25)) * time.Second}); g.IntN(4) {
+	case 0:
+		next.Put = clone(o)
+		g.change(next.Put)
+		steps = append(steps, next)
+	case 1:
+		next.Delete = o.Name
+		steps = append(steps, next)
+	}
+	g.Steps = slices.Insert(g.Steps, pick(g, 0, g.IntN(len(g.Steps)+1)), steps...)
 }
 
 // insertPause inserts a step that pauses the names of an object. The next change of that object ends the pause.

@@ -158,6 +158,10 @@ func problemScenarios(t *testing.T) map[problem.Kind]scenario {
 			cause: inOrder(reloading(func(f *config.File) { f.ExternalDNS.TXTOwnerID = "sopke" }), resting(time.Minute),
 				waiting(time.Minute), pause, movingSite("93.184.216.2")),
 		},
+		problem.NameOmitted: {
+			cause:  inOrder(starting(externalDNSLags, ""), putting(ingress("o2", "shop.example.org", "198.51.100.2"))),
+			repair: ending(externalDNSLags, ""), state: status.Published,
+		},
 		problem.HealthCheckFails: {
 			setup: checked(), cause: starting(addressDown, checkedAddresses()[0]), repair: ending(addressDown, checkedAddresses()[0]),
 			state: status.Published,

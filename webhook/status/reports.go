@@ -28,8 +28,8 @@ func (k *knowledge) reporter(since time.Time) *reporter {
 		knowledge: k, since: since, listedAt: since, rulesNow: k.RulesWithFacts(), defenses: map[claim.Ref][]view.Defense{},
 		spelling: NewZoneSpelling(k.Zoning.Names()),
 	}
-	if k.Snapshot != nil && k.Snapshot.ListedAt.After(since) {
-		r.listedAt = k.Snapshot.ListedAt
+	if k.Snapshot != nil {
+		r.listedAt = slices.MaxFunc([]time.Time{since, k.Snapshot.ListedAt, k.Snapshot.WrittenUpTo}, time.Time.Compare)
 	}
 	for _, ruling := range k.Rulings {
 		for _, d := range ruling.Defended {

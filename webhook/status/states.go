@@ -80,7 +80,7 @@ func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool)
 
 // hasChangedObjects reports whether an object that requests a host has changed since the last synchronization.
 func (k *knowledge) hasChangedObjects(host string) bool {
-	if !k.HasSynchronized() || k.RunsOnCopies {
+	if ahead := k.Ahead[host]; !k.HasSynchronized() || k.RunsOnCopies || ahead != nil && slices.Equal(k.claims(host), []*claim.Claim{ahead}) {
 		return false
 	}
 	return k.OutdatedHosts[host] || objectsDiffer(host, k.PublishedObjects, k.Facts)

@@ -109,11 +109,12 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
+	backlog, version := immediate.BacklogOf(&a.updater.Shortcut), a.version()
 	claims, err := claimsFor(ctx, a.index, in)
 	if err != nil {
 		return err
 	}
-	outdatedHosts := a.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
+	outdatedHosts := a.noteInSync(in, claims, version, backlog) // external-dns has not read their last change yet
 	a.updater.NoteSynchronization(claims)
 
 	a.facts.restore.begin(began)
@@ -122,6 +123,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	a.facts.addZones(&known, snapshot)
 	a.edits.accept(ctx, known)
 	in.add(a.rules.ListedEndpoints(known.Covers))
+	in.expect(a.confirm(ctx, backlog, in, known))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
 	call := a.begin(adjustInput{in: in, known: known, snapshot: snapshot}, nameCount)
@@ -130,6 +132,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err := call.decide(ctx, in.parts(a.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
+	backlog.End()
 	obstructed := call.conclude(ctx)
 	kept, err := a.retainer.recordsToKeep(ctx, &adjusted{
 		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused, special: call.special,
@@ -161,6 +164,20 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		}, time.Now())
 	}
 	return nil
+}
+
+// confirm returns the endpoints of the names that the webhook has created itself, and that external-dns is still going to report.
+func (a *adjuster) confirm(ctx context.Context, backlog immediate.Backlog, in *request, known policy.Facts) []*endpoint.Endpoint {
+	var readAfter time.Time
+	if known.Interrupted == "" {
+		readAfter = a.synchronization.BeganAt()
+	}
+	expected, disproved := backlog.Confirm(in.all(), known.Claims, readAfter)
+	if len(disproved) > 0 {
+		a.log.WarnContext(ctx, "external-dns omits names that the webhook has created. They are deleted, and new names wait for a "+
+			"synchronization from now on", "names", len(disproved), "first", slices.Min(disproved))
+	}
+	return expected
 }
 
 // begin returns the state of an Adjust for about this number of names, before its first part.

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
@@ -88,6 +90,8 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 		a.decisionLog.warnOfOwner(ctx, a.log, a.registry, entries, a.results.current().followers)
 	}
 
+	a.updater.Shortcut.AwaitCreations(ctx, entries)
+
 	// If only some zones cannot be listed, the snapshot has their last known records, which are usually sufficient.
 	snapshot, listErr := a.zones.Current(ctx)
 	if snapshot == nil {
@@ -99,18 +103,65 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 		}
 		entries = a.crd.reconcileWithZones(entries, snapshot)
 	}
+	entries, areSame := a.updater.Shortcut.WithoutCreated(entries, snapshot)
+	result, listing := synchronization.Succeeded, a.synchronization.TakeListing()
+	if !areSame {
+		result = synchronization.Failed
+	}
+	if len(entries) == 0 {
+		return result, nil
+	}
+	if snapshot, err = a.checkNewNames(ctx, entries, snapshot); err != nil {
+		return synchronization.Aborted, err
+	}
+	refuseWithoutOwnership(entries, listing, snapshot)
+	err = a.gate.carryOut(ctx, slices.Clone(entries), snapshot, write.FromPlan)
+	if isOutdated := a.updater.NoteApplied(entries); isOutdated || err != nil {
+		result = synchronization.Failed
+	}
+	return result, err
+}
+
+// checkNewNames refuses the creations of names that other clusters have, and returns the snapshot with which it has decided that.
+func (a *applier) checkNewNames(ctx context.Context, entries []*write.Entry, snapshot *zones.Snapshot) (*zones.Snapshot, error) {
 	write.MarkBackedOff(entries)
 	if a.hasNewZoneFor(ctx, entries) {
-		return synchronization.Aborted, errZonesChanged
+		return nil, errZonesChanged
 	}
 	snapshot, outdated := a.guard.refreshedFor(ctx, entries, snapshot)
 	a.guard.refuseNamesOfOthers(entries, snapshot, outdated)
-	refuseWithoutOwnership(entries, a.synchronization.TakeListing(), snapshot)
-	defer a.updater.NoteApplied()
-	if err := a.gate.carryOut(ctx, entries, snapshot, write.FromPlan); err != nil {
-		return synchronization.Failed, err
+	return snapshot, nil
+}
+
+// creationsOf is immediate.NewNames.Creations. It does what an Adjust, the registry of external-dns and an Apply do with new records.
+func (a *applier) creationsOf(decided []*endpoint.Endpoint, snapshot *zones.Snapshot) []*write.Entry {
+	f := &fitter{views: &a.zones.Views, registry: a.registry, snapshot: snapshot, others: a.guard.otherClustersIn(snapshot)}
+	fitted, notStorable := f.fitAll(decided, requestedIn(f.views, decided, nil, nil))
+	fitted, besideAddresses := f.combine(fitted)
+
+	planned := &plan.Changes{Create: slices.Clip(fitted)}
+	for i := 0; i < len(fitted) && a.registry.UsesTXTRecords(); i++ {
+		e := fitted[i]
+		e.Labels = endpoint.Labels{endpoint.OwnerLabelKey: a.registry.Owner(), endpoint.ResourceLabelKey: e.Labels[endpoint.ResourceLabelKey]}
+		planned.Create = append(planned.Create, &endpoint.Endpoint{
+			DNSName: a.registry.TextName(e.DNSName, e.RecordType), RecordType: endpoint.RecordTypeTXT, SetIdentifier: e.SetIdentifier,
+			Targets: endpoint.Targets{e.Labels.SerializePlain(true)}, Labels: endpoint.Labels{endpoint.OwnedRecordLabelKey: e.DNSName},
+		})
 	}
-	return synchronization.Succeeded, nil
+	entries, _ := a.entriesOf(extdns.OnePart(planned)) // only the parts of a request can have errors
+	for _, r := range slices.Concat(notStorable, besideAddresses) {
+		entries = append(entries, &write.Entry{View: r.view, Key: r.key, Unit: r.key.Name, Refused: r.err})
+	}
+	return entries
+}
+
+// create is immediate.NewNames.Create.
+func (a *applier) create(ctx context.Context, entries []*write.Entry, snapshot *zones.Snapshot) error {
+	snapshot, err := a.checkNewNames(ctx, entries, snapshot)
+	if err != nil {
+		return err
+	}
+	return a.gate.carryOut(ctx, entries, snapshot, write.FromWebhook)
 }
 
 var errZonesChanged = errors.New("a new name belongs into a new zone; external-dns makes the changes in its next synchronization")

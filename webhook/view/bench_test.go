@@ -187,7 +187,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		r.adjust(b, decoded...)
 	}
 	readdress := func(want int) { // publishes new addresses of objects, and expects that many changes
-		if changes, err := r.Readdress(b.Context()); changes.Records != want || err != nil {
+		if changes, err := r.FollowObjects(b.Context()); changes.Records != want || err != nil {
 			b.Fatalf("%v changes (%v), want %d", changes, err, want)
 		}
 	}

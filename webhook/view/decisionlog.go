@@ -53,6 +53,7 @@ type Reasons struct {
 	Seed maphash.Seed // never changes
 
 	Decisions         map[uint64]Decision
+	ahead             map[uint64]Decision // those that the webhook has made since, without external-dns; only set in a Knowledge
 	previousDecisions map[uint64]Decision // names that only the Adjust before the last one had; a second external-dns may request them
 	inherited         map[uint64]Decision // those of the former configuration, until the first Adjust; only their age is used
 	Rulings           map[uint64]*Ruling  // those of decisions, by their own hash; most names share one
@@ -68,11 +69,26 @@ func (r *Reasons) HostHash(view, host string) uint64 { return hostKey{view, host
 // Decision returns the last decision about a name. If two external-dns instances share the webhook, they take turns, so the names of the
 // other instance are in previousDecisions.
 func (r *Reasons) Decision(key uint64) (d Decision, decided bool) {
-	d, decided = r.Decisions[key]
+	if d, decided = r.ahead[key]; !decided {
+		d, decided = r.Decisions[key]
+	}
 	if !decided {
 		d, decided = r.previousDecisions[key]
 	}
 	return d, decided
+}
+
+// reasonsWith returns the reasons after later decisions, each with its time. An unchanged decision keeps its age.
+func reasonsWith(r Reasons, later map[*policy.Decision]time.Time) Reasons {
+	r.ahead = make(map[uint64]Decision, len(later))
+	for d, at := range later {
+		key, next := r.HostHash(d.View, d.Host), Decision{Ruling: newRuling(d), Since: at.Unix()}
+		if last, exists := r.Decisions[key]; exists && last.Outcome == next.Outcome {
+			next.Since = last.Since
+		}
+		r.ahead[key] = next
+	}
+	return r
 }
 
 func (l *decisionLog) currentReasons() Reasons {

@@ -58,7 +58,9 @@ func (g *gate) carryOut(ctx context.Context, entries []*write.Entry, snapshot *z
 	write.RemoveForbidden(jobs, backend.Conflict, &out, g.retainer.checkOrigin)
 	write.RemoveForbidden(jobs, backend.Conflict, &out, write.InEveryJob(checkOwnership))
 	write.RemoveForbidden(jobs, backend.Conflict, &out, write.InEveryJob(checkNotOwned))
-	write.RemoveForbidden(jobs, backend.Rejected, &out, checkDeletions)
+	if origin == write.FromPlan { // the webhook itself only deletes a name that it should not have created
+		write.RemoveForbidden(jobs, backend.Rejected, &out, checkDeletions)
+	}
 
 	for _, j := range jobs {
 		useExistingOwnership(j, snapshot)

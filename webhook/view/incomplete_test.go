@@ -37,7 +37,7 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 	}
 }
 
-// An object changes its address twice while the internal view is down. Readdress must still publish the last address in the public view.
+// An object changes its address twice while the internal view is down. FollowObjects must still publish the last address in the public view.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		site := withReaddressingSetup(t, twoViews())
@@ -57,7 +57,7 @@ func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 		internal.failAll(errDown)
 		for _, address := range []string{"203.0.113.2", "203.0.113.3"} {
 			site.updateObjects([]object{site.ingress("www", "www.example.org", address)})
-			_, _ = site.webhook.Readdress(t.Context()) // the error is about the other view
+			_, _ = site.webhook.FollowObjects(t.Context()) // the error is about the other view
 		}
 		internal.repair()
 		if got := lines(site.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {

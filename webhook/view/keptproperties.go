@@ -15,7 +15,7 @@ import (
 // keepProperties gives requested records the properties of the records that were taken over for them, unless an object sets these
 // properties. Otherwise, the provider would apply its defaults, and so reveal an address that Cloudflare's proxy hides.
 func (a *adjusting) keepProperties(requested []*endpoint.Endpoint) {
-	if !slices.ContainsFunc(a.views.All, hasAdjuster) {
+	if !slices.ContainsFunc(a.views.All, (*zones.View).HasAdjuster) {
 		return
 	}
 	for _, e := range requested {
@@ -53,7 +53,7 @@ func (a *adjusting) propertiesToKeep(e *endpoint.Endpoint) map[string]string {
 			return nil
 		}
 	}
-	if !hasAdjuster(v) {
+	if !v.HasAdjuster() {
 		return nil
 	}
 	return intree.WithProxy()

@@ -38,10 +38,11 @@ type Knowledge struct {
 	Snapshot       *zones.Snapshot // nil before the first list
 	Facts          claim.Facts     // the objects that request names; nil if the webhook does not watch them
 
-	PublishedObjects claim.Facts         // the objects in external-dns's last complete synchronization
-	OutdatedHosts    map[string]bool     // host names whose last change external-dns has not read yet
-	differingHosts   map[uint64]mismatch // the names whose records differ from the requested ones
-	filteredZones    []string            // zones that external-dns's domain filter excludes until it restarts
+	PublishedObjects claim.Facts             // the objects in external-dns's last complete synchronization
+	OutdatedHosts    map[string]bool         // host names whose last change external-dns has not read yet
+	Ahead            map[string]*claim.Claim // the hosts that are published for this version of their only object, whatever it has read
+	differingHosts   map[uint64]mismatch     // the names whose records differ from the requested ones
+	filteredZones    []string                // zones that external-dns's domain filter excludes until it restarts
 
 	// These are looked up when they are needed, because a copy would take longer than the explanation of a name.
 	HistoryOf      func(view, host string) []history.Change
@@ -55,9 +56,11 @@ type Knowledge struct {
 // Knowledge returns what the parts of the Provider know now.
 func (p *Provider) Knowledge() *Knowledge {
 	c := &p.config
+	ahead, decisions := p.updater.Shortcut.Published() // first, so that the snapshot has their records
+	snapshot, _ := p.zones.LastKnown()
 	k := &Knowledge{
 		Views: &p.zones.Views, Rules: c.Policy, DryRun: c.DryRun, EmptiesZones: c.rails().EmptiesZones(), RunsOnCopies: c.Thorough,
-		Reasons: p.decisionLog.currentReasons(), Zoning: p.zones.Zoning(), Snapshot: p.zones.Last(),
+		Reasons: reasonsWith(p.decisionLog.currentReasons(), decisions), Zoning: p.zones.Zoning(), Snapshot: snapshot, Ahead: ahead,
 		HistoryOf: p.history.Of, ChangedBetween: p.history.ChangedBetween, TroubleOf: p.zones.Trouble, WasDesired: p.deletions.WasDesired,
 		WasReread: p.rereader.changedSinceSynchronization(), filteredZones: p.filter.excludedZones(), yielded: p.yields.Last(),
 	}

@@ -169,7 +169,7 @@ func (b *outdated) List(context.Context, string) ([]backend.RRset, error) { retu
 func (*outdated) Refresh(context.Context, string, []backend.Key) error    { return nil }
 func (*outdated) UsesCache() bool                                         { return true }
 
-// An Ingress gets a new address, which Readdress writes without external-dns. That must fail if another cluster has taken over the name,
+// An Ingress gets a new address, which FollowObjects writes without external-dns. That must fail if another cluster has taken over the name,
 // even though the cached listing still shows our ownership record.
 func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 	for isTakenOver, want := range map[bool]string{false: "10.1.0.2", true: "10.1.0.1"} {
@@ -179,7 +179,7 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 			s.change = func(c *view.Config) {
 				internal := &c.Views[1]
 				internal.Backend = &outdated{Backend: internal.Backend, listed: s.list("internal")}
-				// Readdress only runs if these two are set.
+				// FollowObjects only runs if these two are set.
 				c.Changes = func() claim.Changes { return changes }
 				c.Failover = true
 			}
@@ -193,9 +193,9 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 
 			moved := *s.objects[0].claim
 			moved.Targets = []string{"10.1.0.2"}
-			changes.Version = 1 // makes Readdress look for changed objects
+			changes.Version = 1 // makes FollowObjects look for changed objects
 			s.index.Put(&moved)
-			_, err := s.webhook.Readdress(t.Context())
+			_, err := s.webhook.FollowObjects(t.Context())
 			if isTakenOver && err == nil {
 				t.Error("no error, although the name was taken over")
 			}

@@ -125,7 +125,7 @@ func withoutImpliedOwnership(entries []*write.Entry, registry ownership.Registry
 func ownershipGuards(entries []*write.Entry, snapshot *zones.Snapshot) (guards []*write.Entry) {
 	isGuarded := map[*backend.RRset]bool{}
 	for _, x := range entries {
-		if !x.View.UsesCache() {
+		if !x.View.UsesCache() || x.Op() != "update" {
 			continue
 		}
 		owner := snapshot.OwnerOf(x.View, x.Key)

@@ -124,9 +124,10 @@ func (p *Provider) connectBackground() {
 		Targets: p.facts.targets, Objects: p.facts.objects,
 		Followers:      func() *immediate.Followers { return p.results.current().followers },
 		SynchronizedAt: func() time.Time { return p.synchronization.CompleteListing(time.Now()) },
-		// A DNS service that decides in which form it stores a record is only asked in an Adjust.
-		IsPredictable: func(v *zones.View, k backend.Key) bool {
-			return !hasAdjuster(v) && p.deletions.IsRequested(deletion.KeyOf(v, k))
+		IsRequested:    func(v *zones.View, k backend.Key) bool { return p.deletions.IsRequested(deletion.KeyOf(v, k)) },
+		NewNames: immediate.NewNames{
+			WhyUnready: p.whyNoNewNames, AreCurrent: c.AreCurrent, Creations: p.applier.creationsOf, Create: p.applier.create,
+			Manages: func(host, recordType string) bool { return c.Prediction().Manages(host, recordType) }, DeleteAfter: c.DeleteAfter,
 		},
 	}
 	p.sharedNames = &clusters.SharedNames{

@@ -51,7 +51,7 @@ func (p *proxiedNames) deletedIn(snapshot *zones.Snapshot) map[string]bool {
 	keepsProxy := map[string]bool{}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
-		for j := 0; hasAdjuster(content.View) && j < len(content.RRsets); j++ {
+		for j := 0; content.View.HasAdjuster() && j < len(content.RRsets); j++ {
 			r := &content.RRsets[j]
 			if proxied := proxySetting(r); proxied != "" {
 				name := nameHash(r.Name)

@@ -1,12 +1,13 @@
 package view
 
 import (
-	"iter"
+	"context"
 	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/insync"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -14,7 +15,19 @@ import (
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in this
 // version of the object index, all its changes were made, and no deletion or handover is due.
 func (p *Provider) Quiet(version uint64) bool {
-	return p.synchronization.IsInSync(version) && !p.deletions.AnyDue(time.Now()) && !p.tenures.isDue(time.Now())
+	return p.synchronization.IsInSync(version) && !p.isAnythingDue() && !p.updater.Shortcut.IsAhead()
+}
+
+func (p *Provider) isAnythingDue() bool {
+	return p.deletions.AnyDue(time.Now()) || p.tenures.isDue(time.Now())
+}
+
+// MayPostpone reports whether the next synchronization would only confirm what the webhook has published itself. It waits until
+// FollowObjects has examined the changes, and returns false if ctx ends first.
+func (p *Provider) MayPostpone(ctx context.Context, changes claim.Changes) bool {
+	synchronized, isInSync := p.synchronization.InSyncVersion()
+	return isInSync && changes.Stirred <= synchronized && !p.isAnythingDue() && p.whyNoNewNames() == "" &&
+		p.updater.Shortcut.NeedsNoSynchronization(ctx, synchronized, changes.Version)
 }
 
 // Settled reports whether the last synchronization had the zones as they were last listed, and its result can only change if an object, a
@@ -48,16 +61,23 @@ func (a *adjuster) allDecided(facts claim.Facts) bool {
 	return true
 }
 
-// noteInSync stores whether external-dns has requested everything that the objects request. outdated are the host names whose last change
-// external-dns has not read yet.
-func (a *adjuster) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, now time.Time) (outdated []string) {
+// version returns the version of the objects, or 0 if it is unknown.
+func (a *adjuster) version() uint64 {
+	if a.changes == nil {
+		return 0
+	}
+	return a.changes().Version
+}
+
+// noteInSync stores whether everything that the objects request in a version is requested by external-dns, or published without it.
+// outdated are the host names whose last change external-dns has not read yet.
+func (a *adjuster) noteInSync(in *request, facts claim.Facts, version uint64, backlog immediate.Backlog) (outdated []string) {
 	if a.changes == nil || facts == nil {
 		return nil
 	}
-	c := a.changes()
-	complete, outdated := insync.Complete(in, facts, a.rules.FilteredBy, c.Recent, now)
-	if complete {
-		a.synchronization.CaughtUp(c.Version)
+	complete, outdated := insync.Complete(in.all(), facts, a.rules.FilteredBy, a.changes().Recent, time.Now())
+	if arePublished := backlog.NoteLate(outdated, facts); complete || len(outdated) > 0 && arePublished && insync.AllKnown(in.all(), facts) {
+		a.synchronization.CaughtUp(version)
 	}
 	return outdated
 }

@@ -33,7 +33,7 @@ func withReaddressingSetup(t *testing.T, s setup) *instance {
 	return in
 }
 
-// enableReaddressing sets the two sources without which Readdress does nothing. Only objects change their addresses, targets never do.
+// enableReaddressing sets the two sources without which FollowObjects does nothing. Only objects change their addresses, targets never do.
 func (in *instance) enableReaddressing(c *view.Config) {
 	c.Changes = in.index.Changes
 	c.Failover = true
@@ -42,7 +42,7 @@ func (in *instance) enableReaddressing(c *view.Config) {
 // readdress lets the webhook publish new addresses without external-dns, and returns the number of changes.
 func (in *instance) readdress(t *testing.T) int {
 	t.Helper()
-	n, err := in.webhook.Readdress(t.Context())
+	n, err := in.webhook.FollowObjects(t.Context())
 	if err != nil {
 		t.Error(err)
 	}

@@ -26,6 +26,9 @@ func (p *Provider) LastLabelled() Labelled { return p.reader.last() }
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
 	start := time.Now()
 	changed = p.reader.haveZonesChanged(ctx)
+	if last := p.zones.Last(); last != nil && p.WhyNamesWait() == "" {
+		last.BuildIndexes()
+	}
 	return changed, time.Since(start)
 }
 

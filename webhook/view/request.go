@@ -27,6 +27,7 @@ const defaultPartSize = 512
 type request struct {
 	registry ownership.Registry
 	blocks   [][]reported  // one for each call of add
+	expected int           // the number of blocks at the end that external-dns has not sent
 	len      int           // the number of endpoints in all blocks
 	members  [][]*reported // the endpoints of each part; set by parts
 }
@@ -77,6 +78,12 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 	r.len += len(block)
 }
 
+// expect adds the endpoints that external-dns is going to report. They are no evidence of what it has read, so all omits them.
+func (r *request) expect(endpoints []*endpoint.Endpoint) {
+	r.add(endpoints)
+	r.expected++
+}
+
 // lastBucket contains the host names that could also be names of ownership records. To check them, nameChecker needs the records that are
 // requested for all other names, so this bucket is in the last part.
 const lastBucket = 0
@@ -97,7 +104,7 @@ func (r *request) bucketOf(host string) uint32 {
 // all yields the endpoints in the order of the request.
 func (r *request) all() iter.Seq[*insync.Endpoint] {
 	return func(yield func(*insync.Endpoint) bool) {
-		for _, block := range r.blocks {
+		for _, block := range r.blocks[:len(r.blocks)-r.expected] {
 			for i := range block {
 				if !yield(&block[i].Endpoint) {
 					return
@@ -221,7 +228,7 @@ func (e *reusedEndpoint) fill(x *reported) *endpoint.Endpoint {
 
 // partSizeFor returns the number of endpoints that an Adjust decides at a time.
 func partSizeFor(views *zones.Views) int {
-	if slices.ContainsFunc(views.All, hasAdjuster) {
+	if slices.ContainsFunc(views.All, (*zones.View).HasAdjuster) {
 		return math.MaxInt // one part: only a response for all records of a zone shows whether an error is about a single record
 	}
 	return defaultPartSize

@@ -17,7 +17,7 @@ import (
 // inServiceForm replaces endpoints by the form in which the view's service will store them, if the service defines that (see
 // backend.Adjuster). Endpoints that a service rejects are returned as refusals.
 func (f *fitter) inServiceForm(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, []refusal, error) {
-	if !slices.ContainsFunc(f.views.All, hasAdjuster) {
+	if !slices.ContainsFunc(f.views.All, (*zones.View).HasAdjuster) {
 		return in, nil, nil
 	}
 
@@ -43,11 +43,6 @@ func (f *fitter) inServiceForm(ctx context.Context, in []*endpoint.Endpoint) ([]
 	err := calls.Wait()
 	slices.SortStableFunc(out, byKey) // the order of the responses is random
 	return out, refused, err
-}
-
-func hasAdjuster(v *zones.View) bool {
-	_, adjusts := v.Backend.(backend.Adjuster)
-	return adjusts
 }
 
 // adjustment is a call of backend.Adjuster for one zone.

@@ -135,9 +135,9 @@ func (s *Switch) FailOver(ctx context.Context) (immediate.Moved, error) {
 	return moved, ignoreStarting(err)
 }
 
-// Readdress calls Readdress of the Provider that serves now.
-func (s *Switch) Readdress(ctx context.Context) (immediate.Moved, error) {
-	moved, err := call(s, func(p *Provider) (immediate.Moved, error) { return p.Readdress(ctx) })
+// FollowObjects calls FollowObjects of the Provider that serves now.
+func (s *Switch) FollowObjects(ctx context.Context) (immediate.Moved, error) {
+	moved, err := call(s, func(p *Provider) (immediate.Moved, error) { return p.FollowObjects(ctx) })
 	return moved, ignoreStarting(err)
 }
 

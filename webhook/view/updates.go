@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,8 +30,8 @@ func (p *Provider) FailOver(ctx context.Context) (immediate.Moved, error) {
 	return moved, err
 }
 
-// Readdress is like FailOver, for the new addresses of objects.
-func (p *Provider) Readdress(ctx context.Context) (immediate.Moved, error) {
+// FollowObjects is like FailOver, for the new addresses and the new names of objects.
+func (p *Provider) FollowObjects(ctx context.Context) (immediate.Moved, error) {
 	c := &p.config
 	if !c.Failover || c.Changes == nil || c.Claims == nil || p.facts.hasUnreadObjects() || c.Registry.IgnoresZones() {
 		return immediate.Moved{}, nil
@@ -38,9 +39,38 @@ func (p *Provider) Readdress(ctx context.Context) (immediate.Moved, error) {
 	return p.updater.FollowObjects(ctx, p.immediate, c.Changes())
 }
 
+// WhyNamesWait returns the lasting reason why new names are only created by a synchronization, or "".
+func (p *Provider) WhyNamesWait() string {
+	switch c := &p.config; {
+	case !c.Failover:
+		return "the setting failover is false"
+	case c.DryRun:
+		return "this is a dry run"
+	case c.Prediction == nil:
+		return "the webhook does not run in a pod with external-dns"
+	case c.Prediction().WhyUnknown != "":
+		return c.Prediction().WhyUnknown
+	case c.OtherSources:
+		return "external-dns may have a source whose objects the webhook does not read"
+	}
+	return ""
+}
+
+// whyNoNewNames is immediate.NewNames.WhyUnready.
+func (p *Provider) whyNoNewNames() string {
+	if why := p.WhyNamesWait(); why != "" {
+		return why
+	}
+	hasSynchronized := p.decisionLog.currentReasons().Decisions != nil && p.adjuster.lastError.Load() == nil
+	if !hasSynchronized || !p.config.IsExternalDNSRunning() || p.externalDNS.isUnpaired.Load() || p.facts.hasUnreadObjects() {
+		return "external-dns does not synchronize"
+	}
+	return cmp.Or(p.facts.interruption(), p.DomainFilterOutdated())
+}
+
 func (p *Provider) failoverProblems() []problem.Problem {
 	all, _ := p.updater.Problems(p.immediate.SynchronizedAt())
-	return all
+	return append(all, p.updater.Shortcut.Problems()...)
 }
 
 // standIn implements share.HeartbeatMonitor.StandIn: it says whether this cluster serves its shared names while external-dns is down.

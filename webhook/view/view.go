@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy/health"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 	"github.com/spokedns/spokedns/webhook/view/deletion"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 	"github.com/spokedns/spokedns/webhook/view/synchronization"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
@@ -63,8 +64,13 @@ type Config struct {
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
 	// Targets returns policy.Facts.Targets. It is nil if only their settings are known.
 	Targets func() *tree.Tree
-	// Failover turns on FailOver and Readdress.
+	// Failover turns on FailOver and FollowObjects.
 	Failover bool
+	// Prediction is nil unless FollowObjects may create names. Then IsExternalDNSRunning and AreCurrent are needed, too; see
+	// immediate.NewNames.
+	Prediction           func() immediate.Prediction
+	IsExternalDNSRunning func() bool
+	AreCurrent           func(context.Context, []*claim.Claim) bool
 	// Ready returns the health of an object's endpoints; see policy.Facts.
 	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
 	// ReadyUnknown returns why Ready has no information, and the consequences. It is nil if Ready always has information.

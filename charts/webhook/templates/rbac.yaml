@@ -97,7 +97,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-lea
 subjects:
   - {{ $subject }}
 ---
-# Events on its own pod.
+# Events on its own pod, and the flags of the external-dns in it. The name of the pod is not known in advance.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -107,6 +107,7 @@ metadata:
     {{- include "webhook.labels" . | nindent 4 }}
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
+  - {apiGroups: [""], resources: [pods], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -35,6 +36,7 @@ type cluster struct {
 	webhookKubeconfig     string
 	externalDNSKubeconfig string
 	values                values         // of new installations
+	hasLease              bool           // see startClusterOfChart
 	hostCount             int            // number of Ingresses
 	routeAnnotations      map[string]any // of new IngressRoutes
 
@@ -64,6 +66,29 @@ func (b *bench) startCluster(ctx context.Context, permissions ...rbacv1.PolicyRu
 	return c, err
 }
 
+// startClusterOfChart starts a cluster in which the webhook has a Lease and DNSNames, as with the chart's defaults.
+func (b *bench) startClusterOfChart(ctx context.Context) (*cluster, error) {
+	c, err := b.startCluster(ctx,
+		stack.UseLeases(),
+		rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnsnames"}, Verbs: []string{"*"}})
+	if err != nil {
+		return nil, err
+	}
+	c.hasLease = true
+	return c, c.api.ApplyCRDs(ctx, filepath.Join(stack.Root(), "charts", "webhook", "crds"))
+}
+
+// startPodOfChart is startPod with the chart's settings. Like the kubelet, it starts external-dns as soon as the webhook listens.
+func (b *bench) startPodOfChart(ctx context.Context, c *cluster, program, config string, sources []string) (*pod, error) {
+	w := stack.WebhookConfig{Program: program, ConfigYAML: config, Patient: true, Args: []string{"--idle-wait=5m"}}
+	if c.hasLease {
+		const lease = "webhook"
+		w.Args, w.Env = append(w.Args, "--lease="+lease), []string{"STATE_LEASE=" + lease, "SINGLE_REPLICA=true", "STANDBY_WAIT=24h"}
+		w.Unready = true
+	}
+	return b.startPod(ctx, c, w, stack.ExternalDNSConfig{Sources: sources, ExtraArgs: []string{"--webhook-provider-read-timeout=25h"}})
+}
+
 // pod is a webhook and its external-dns, which the chart would run in one pod. Here they are local processes.
 type pod struct {
 	webhook    *stack.Webhook
@@ -78,6 +103,9 @@ func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig,
 		return nil, err
 	}
 	w.Name, w.Program, w.Kubeconfig = b.partName("webhook"), program, c.webhookKubeconfig
+	if w, err = c.api.DescribePod(ctx, w, dns); err != nil {
+		return nil, err
+	}
 	webhook, err := b.stack.Webhook(ctx, w)
 	if err != nil {
 		return nil, err
@@ -161,6 +189,36 @@ func (c *cluster) setAddress(ctx context.Context, k int, address string) error {
 // awaitSample waits until DNS answers a sample of the hosts with their addresses.
 func (c *cluster) awaitSample(ctx context.Context, nameServer string) error {
 	return c.sample(func(k int) error { return awaitAddress(ctx, nameServer, c.host(k), c.answer(k)) })
+}
+
+// awaitOwner waits until a host has its ownership record. external-dns's own provider writes these after all addresses.
+func awaitOwner(ctx context.Context, nameServer, host string) error {
+	return poll(ctx, func(ctx context.Context) error {
+		got, err := stack.Query(ctx, nameServer, "_owner-a."+host, "TXT")
+		if err == nil && len(got) == 0 {
+			err = fmt.Errorf("%s has no ownership record of %s", nameServer, host)
+		}
+		return err
+	})
+}
+
+// timeWithdrawal gives an Ingress a class that the rules exclude, and returns the time until DNS no longer answers its name. Then it
+// publishes the name again.
+func (c *cluster) timeWithdrawal(ctx context.Context, nameServer string) (time.Duration, error) {
+	k := rand.IntN(c.hostCount)
+	setClass := func(class string) error {
+		_, err := c.api.Clientset.NetworkingV1().Ingresses("default").Patch(ctx, fmt.Sprintf("app%06d", k), types.MergePatchType,
+			fmt.Appendf(nil, `{"spec":{"ingressClassName":%q}}`, class), metav1.PatchOptions{})
+		return err
+	}
+	isGone := func(ctx context.Context) error {
+		if got, _ := stack.Query(ctx, nameServer, c.host(k), "A"); len(got) > 0 {
+			return fmt.Errorf("%s still answers %s", nameServer, c.host(k))
+		}
+		return nil
+	}
+	took, err := elapsed(func() error { return cmp.Or(setClass("internal"), poll(ctx, isGone)) })
+	return took, cmp.Or(err, setClass(ingressClass), awaitAddress(ctx, nameServer, c.host(k), c.answer(k)))
 }
 
 // answer returns the address that DNS must have for a host.

@@ -54,9 +54,7 @@ func (b *bench) install(ctx context.Context, c *cluster, program string) (*insta
 	in := &installation{server: server}
 	filters := "externalDNSFilters: {sources: [" + strings.Join(c.values.sources, ", ") + "]}\n"
 	config := c.values.config(server.Addr) + ownershipConfig + filters
-	in.pod, err = b.startPod(ctx, c,
-		stack.WebhookConfig{Program: program, ConfigYAML: config, Patient: true, Args: []string{"--idle-wait=5m"}},
-		stack.ExternalDNSConfig{Sources: c.values.sources, ExtraArgs: []string{"--webhook-provider-read-timeout=25h"}})
+	in.pod, err = b.startPodOfChart(ctx, c, program, config, c.values.sources)
 	if err != nil {
 		return nil, err
 	}

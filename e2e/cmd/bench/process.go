@@ -31,7 +31,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.large); err != nil {
 		return nil, err
 	}
-	first, added, err := b.synchronizations(ctx, c, b.large, b.slowRepeats())
+	first, added, _, err := b.synchronizations(ctx, c, b.large, b.slowRepeats())
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,9 +16,9 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// readme measures a new name and the first synchronization, with the values of the README.
+// readme measures a new name, one that becomes internal, and the first synchronization, with the values of the README.
 func (b *bench) readme(ctx context.Context) ([]row, error) {
-	c, err := b.startCluster(ctx)
+	c, err := b.startClusterOfChart(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -27,11 +28,11 @@ func (b *bench) readme(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.nameCount); err != nil {
 		return nil, err
 	}
-	first, added, err := b.synchronizations(ctx, c, b.nameCount, b.repeats)
+	first, added, withdrawn, err := b.synchronizations(ctx, c, b.nameCount, b.repeats)
 	if err != nil {
 		return nil, err
 	}
-	first.layout, added.layout = comparison, comparison
+	first.layout, added.layout, withdrawn.layout = comparison, comparison, comparison
 
 	const defaultInterval = time.Minute
 	byDefault, err := b.measurePeer(ctx, c, defaultInterval, func(nameServer string) (samples, error) {
@@ -47,6 +48,8 @@ func (b *bench) readme(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	added.peers = []cell{timeCell("default", byDefault), timeCell("tuned", tuned)}
+	added.targetMinSpeedup(minUsualSpeedup, added.peers[1], added.ours[0])
+	added.targetWithin(maxUsualNewName, added.ours[0])
 
 	var firstOfPeer samples
 	for range b.repeats {
@@ -57,7 +60,8 @@ func (b *bench) readme(ctx context.Context) ([]row, error) {
 		firstOfPeer = append(firstOfPeer, took...)
 	}
 	first.peers = []cell{timeCell("tuned, with its start", firstOfPeer)}
-	return []row{added, first}, nil
+	first.targetMinSpeedup(0.6, first.peers[0], first.ours[0])
+	return []row{added, withdrawn, first}, nil
 }
 
 // values are the rules of the webhook for all Ingresses.
@@ -119,7 +123,8 @@ func (b *bench) measurePeer(
 		return nil, err
 	}
 	defer dns.Stop()
-	if err := c.awaitSample(ctx, server.Addr); err != nil {
+	hasOwner := func(k int) error { return awaitOwner(ctx, server.Addr, c.host(k)) }
+	if err := cmp.Or(c.awaitSample(ctx, server.Addr), c.sample(hasOwner)); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
 	if measure == nil {

@@ -20,19 +20,19 @@ type shape struct {
 	perZone, perNamespace, perRule, perGateway int
 	changesPerSecond                           int
 
-	// The bounds catch a regression. They are the lowest ratios of external-dns's time to ours, with room for noise.
-	firstSyncBound, newNameBound float64
+	// firstSyncBound catches a regression. It is the lowest ratio of external-dns's time to ours, with room for noise.
+	firstSyncBound float64
 }
 
 func shapes() []shape {
 	return []shape{
-		{name: "zones", views: 1, hostsPerObject: 1, perZone: 10, firstSyncBound: 0.4, newNameBound: 0.8},
-		{name: "views", views: 8, hostsPerObject: 1, firstSyncBound: 0.6, newNameBound: 0.7},
-		{name: "rules", views: 1, hostsPerObject: 1, perRule: 10, firstSyncBound: 0.25, newNameBound: 1.5},
-		{name: "namespaces", views: 1, hostsPerObject: 1, perNamespace: 3, firstSyncBound: 0.25, newNameBound: 1.5},
-		{name: "hosts", views: 1, hostsPerObject: 100, firstSyncBound: 0.25, newNameBound: 1.5},
-		{name: "routes", views: 1, hostsPerObject: 1, perGateway: 50, firstSyncBound: 0.25, newNameBound: 1.5},
-		{name: "steady", views: 1, hostsPerObject: 1, changesPerSecond: 5, firstSyncBound: 0.25, newNameBound: 0.4},
+		{name: "zones", views: 1, hostsPerObject: 1, perZone: 10, firstSyncBound: 0.4},
+		{name: "views", views: 8, hostsPerObject: 1, firstSyncBound: 0.6},
+		{name: "rules", views: 1, hostsPerObject: 1, perRule: 10, firstSyncBound: 0.25},
+		{name: "namespaces", views: 1, hostsPerObject: 1, perNamespace: 3, firstSyncBound: 0.25},
+		{name: "hosts", views: 1, hostsPerObject: 100, firstSyncBound: 0.25},
+		{name: "routes", views: 1, hostsPerObject: 1, perGateway: 50, firstSyncBound: 0.25},
+		{name: "steady", views: 1, hostsPerObject: 1, changesPerSecond: 5, firstSyncBound: 0.25},
 	}
 }
 

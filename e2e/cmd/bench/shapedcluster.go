@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"golang.org/x/sync/errgroup"
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -34,21 +32,15 @@ type shapedCluster struct {
 
 // startShapedCluster starts a cluster without names, in which the webhook has the permissions of the chart.
 func (b *bench) startShapedCluster(ctx context.Context, s shape) (*shapedCluster, error) {
-	c, err := b.startCluster(ctx,
-		stack.UseLeases(),
-		rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnsnames"}, Verbs: []string{"*"}})
+	c, err := b.startClusterOfChart(ctx)
+	if err != nil || s.perGateway == 0 {
+		return &shapedCluster{cluster: c, shape: s}, err
+	}
+	gatewayAPI, err := stack.GatewayAPICRDs("standard")
 	if err != nil {
 		return nil, err
 	}
-	crds := []string{filepath.Join(stack.Root(), "charts", "webhook", "crds")}
-	if s.perGateway > 0 {
-		gatewayAPI, err := stack.GatewayAPICRDs("standard")
-		if err != nil {
-			return nil, err
-		}
-		crds = append(crds, gatewayAPI)
-	}
-	return &shapedCluster{cluster: c, shape: s}, c.api.ApplyCRDs(ctx, crds...)
+	return &shapedCluster{cluster: c, shape: s}, c.api.ApplyCRDs(ctx, gatewayAPI)
 }
 
 // growTo creates objects until the cluster has this number of names.

@@ -81,14 +81,10 @@ func (b *bench) peer() solution {
 	return solution{"external-dns", start, plans}
 }
 
-// ours returns the pod of the chart. Like the kubelet, it starts external-dns as soon as the webhook listens.
+// ours returns the pod of the chart.
 func (b *bench) ours() solution {
 	start := func(ctx context.Context, c *shapedCluster, nameServers []string) ([]*stack.Part, error) {
-		const lease = "webhook"
-		p, err := b.startPod(ctx, c.cluster, stack.WebhookConfig{
-			ConfigYAML: c.config(c.names, nameServers), Patient: true, Unready: true, Args: []string{"--idle-wait=5m", "--lease=" + lease},
-			Env: []string{"POD_NAMESPACE=default", "STATE_LEASE=" + lease, "SINGLE_REPLICA=true", "STANDBY_WAIT=24h"},
-		}, stack.ExternalDNSConfig{Sources: c.sources(), ExtraArgs: []string{"--webhook-provider-read-timeout=25h"}})
+		p, err := b.startPodOfChart(ctx, c.cluster, c.webhook, c.config(c.names, nameServers), c.sources())
 		if err != nil {
 			return nil, err
 		}

@@ -12,8 +12,13 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// maxGrowth is how many times the time and the memory ten times the names may cost.
-const maxGrowth = 12
+const (
+	// maxGrowth is how many times the time and the memory ten times the names may cost. For a new name, it is maxNewNameGrowth.
+	maxGrowth, maxNewNameGrowth = 12, 2
+	// A new name is at least this many times as fast as with external-dns. Among 10,000 names, the other two bounds apply.
+	minNewNameSpeedup                = 5
+	minUsualSpeedup, maxUsualNewName = 10, 50 * time.Millisecond
+)
 
 // shapeResult is what a solution needs for a cluster.
 type shapeResult struct {
@@ -25,8 +30,11 @@ type shapeResult struct {
 
 // allShapes measures each shape beside external-dns, at one size and at ten times that size.
 func (b *bench) allShapes(ctx context.Context) (rows []row, _ error) {
-	large := b.nameCount * 3 / 10
 	for _, s := range shapes() {
+		large := b.nameCount * 3 / 10
+		if s.changesPerSecond > 0 {
+			large = b.nameCount
+		}
 		if len(b.shapes) > 0 && !slices.Contains(b.shapes, s.name) {
 			continue
 		}
@@ -167,12 +175,14 @@ func (c *shapedCluster) timeChange(
 	return times.add(func() error { return change(ctx, o) }, func() error { return awaitHost(ctx, nameServers, o, o.hosts[0]) })
 }
 
-// awaitAll waits until all views answer about a hundred of the names. More queries would take processor time from the solution.
+// awaitAll waits until all views have about a hundred of the names, with their ownership records. More queries would take processor time
+// from the solution.
 func (c *shapedCluster) awaitAll(ctx context.Context, nameServers []string) error {
 	for _, server := range nameServers {
 		for range 100 / len(nameServers) {
 			o := c.requesters[rand.IntN(len(c.requesters))]
-			if err := awaitHost(ctx, []string{server}, o, o.hosts[rand.IntN(len(o.hosts))]); err != nil {
+			host := o.hosts[rand.IntN(len(o.hosts))]
+			if err := cmp.Or(awaitHost(ctx, []string{server}, o, host), awaitOwner(ctx, server, host)); err != nil {
 				return err
 			}
 		}
@@ -200,8 +210,13 @@ func shapeRow(s shape, names int, peer, ours, smaller *shapeResult) row {
 		}
 	}
 	compare("first sync", s.firstSyncBound, peer.firstSync, ours.firstSync)
-	compare("new name", s.newNameBound, peer.newName, ours.newName)
+	compare("new name", minNewNameSpeedup, peer.newName, ours.newName)
 	compare("new address", 2, peer.newAddress, ours.newAddress)
+	if s.changesPerSecond > 0 && names >= usualNames {
+		r.targetMinSpeedup(minUsualSpeedup, timeCell("external-dns's new name", peer.newName), timeCell("", ours.newName))
+		r.targetWithin(maxUsualNewName, timeCell("new name", ours.newName))
+		r.addTarget(ours.cores < peer.cores, fmt.Sprintf("%.2f ×", ours.cores/peer.cores), "cores < external-dns's")
+	}
 	r.ours = append(r.ours,
 		textCell("memory", "%.0f / %.0f MB", peer.memory, ours.memory),
 		textCell("cores", "%.2f / %.2f", peer.cores, ours.cores),
@@ -215,6 +230,7 @@ func shapeRow(s shape, names int, peer, ours, smaller *shapeResult) row {
 			growth = max(growth, large/small[i])
 		}
 		r.addTarget(growth <= maxGrowth, fmt.Sprintf("%.1f ×", growth), "each time and memory ≤ %d × that for a tenth", maxGrowth)
+		r.targetMaxRatio(maxNewNameGrowth, timeCell("a new name among a tenth", smaller.newName), timeCell("", ours.newName))
 	}
 	return r
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -43,9 +45,12 @@ type version struct {
 	program string
 	starts  samples
 	added   newNames
+
+	withdrawn samples
+	memory    []float64 // the webhook's peaks, in MB
 }
 
-// turnOf returns a contender that measures the first synchronization of a version, and then new names.
+// turnOf returns a contender that measures the first synchronization of a version, and then new names, and names that become internal.
 func (b *bench) turnOf(c *cluster, name string, v *version, names int) contender {
 	return contender{name: name, run: func(ctx context.Context) (time.Duration, error) {
 		in, err := b.install(ctx, c, v.program)
@@ -58,18 +63,25 @@ func (b *bench) turnOf(c *cluster, name string, v *version, names int) contender
 		if err := sleep.For(ctx, untilFirstEvents); err != nil {
 			return 0, err
 		}
-		return in.start + in.firstSync, v.added.measure(ctx, c, in, names)
+		if err := v.added.measure(ctx, c, in, names); err != nil {
+			return 0, err
+		}
+		times, err := afterPauses(ctx, names, func() (time.Duration, error) { return c.timeWithdrawal(ctx, in.server.Addr) })
+		used, memoryErr := memoryOf(in.webhook.PID())
+		v.withdrawn, v.memory = append(v.withdrawn, times...), append(v.memory, used.peak)
+		return in.start + in.firstSync, cmp.Or(err, memoryErr)
 	}}
 }
 
 // synchronizations measures how long it takes to publish all Ingresses in an empty zone, from the start of external-dns,
-// and then a new one. The last release takes turns with this checkout, which tells a regression from a slow machine.
-func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns int) (first, added row, err error) {
+// and then to publish and to withdraw one. The last release takes turns with this checkout, which tells a regression from a slow machine.
+func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns int) (first, added, withdrawn row, err error) {
+	withdrawn.work = fmt.Sprintf("an Ingress becomes internal → DNS no longer answers its name, %d names", names)
 	first.work = fmt.Sprintf("first sync, %d names", names)
 	added.work = fmt.Sprintf("a new Ingress → DNS answers its name, %d names", names)
 	ours, last := version{program: c.webhook}, version{}
 	if last.program, err = b.buildLastRelease(ctx); err != nil {
-		return first, added, err
+		return first, added, withdrawn, err
 	}
 	namesPerTurn := b.latencySamples() / turns
 	var ownPart samples
@@ -82,7 +94,7 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns i
 		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
 		b.turnOf(c, "spokedns", &ours, namesPerTurn), b.turnOf(c, lastRelease, &last, namesPerTurn))
 	if err != nil {
-		return first, added, err
+		return first, added, withdrawn, err
 	}
 
 	first.limits = []cell{
@@ -93,13 +105,19 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster, names, turns i
 	first.reason = "Both programs encode and decode each record, and BIND checks that it is new."
 	first.compareWithLastRelease(timings[lastRelease], sumOf(first.limits))
 
-	added.limits, added.ours = []cell{timeCell("external-dns's own part", ownPart)}, []cell{timeCell("", ours.added.times)}
-	added.reason = "The webhook decides all names again in each sync."
-	added.compareWithLastRelease(last.added.times, added.limits[0])
+	memory, lastMemory := slices.Max(ours.memory), slices.Max(last.memory)
+	first.addTarget(memory <= 1.1*lastMemory, fmt.Sprintf("%.0f / %.0f MB", memory, lastMemory), "memory ≤ 1.1 × that of %s", lastRelease)
+
+	withdrawn.limits, withdrawn.ours = []cell{timeCell("external-dns's own part", ownPart)}, []cell{timeCell("", ours.withdrawn)}
+	withdrawn.reason = "It needs a sync, which decides all names again."
+	withdrawn.compareWithLastRelease(last.withdrawn, withdrawn.limits[0])
+
+	added.ours = []cell{timeCell("", ours.added.times)}
+	added.notes = append(added.notes, timeCell(lastRelease, last.added.times).String())
 	cpu, lastCPU := ours.added.cpuPerName("CPU time"), last.added.cpuPerName("the CPU time of "+lastRelease)
 	added.notes = append(added.notes, cpu.String(), lastCPU.String())
 	added.targetMaxRatio(1.2, lastCPU, cpu)
-	return first, added, nil
+	return first, added, withdrawn, nil
 }
 
 // buildLastRelease returns the path of the last release's webhook.

@@ -32,15 +32,31 @@ func (f *feed) run(ctx context.Context) {
 	listwatch.Follow(ctx, listwatch.Following{List: f.list, Watch: f.watch, Failed: f.failed})
 }
 
-func (f *feed) list(ctx context.Context) (string, error) {
-	objects := map[key]object{}
-	version, err := f.api.List(ctx, f.path(f.version), nil, func(read decode) error {
+// readOne requests an object. It returns nil with an error.
+func (f *feed) readOne(ctx context.Context, k key) (object, error) {
+	var raw json.RawMessage
+	if err := f.api.Get(ctx, f.objectPath(f.version, k), &raw); err != nil {
+		return nil, err
+	}
+	_, o, err := f.readObject(f.reader, func(into any) error { return json.Unmarshal(raw, into) })
+	return o, err
+}
+
+// readAll requests all objects, and returns them with the version of the list.
+func (f *feed) readAll(ctx context.Context) (objects map[key]object, version string, err error) {
+	objects = map[key]object{}
+	version, err = f.api.List(ctx, f.path(f.version), nil, func(read decode) error {
 		k, o, err := f.readObject(f.reader, read)
 		if err == nil {
 			objects[k] = o
 		}
 		return err
 	})
+	return objects, version, err
+}
+
+func (f *feed) list(ctx context.Context) (string, error) {
+	objects, version, err := f.readAll(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -2,7 +2,6 @@ package watch
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -135,10 +134,8 @@ func (w *Watcher) fetchAll(ctx context.Context, wanted []lookup) error {
 // fetch requests one object and adds it to the store.
 func (w *Watcher) fetch(ctx context.Context, f *feed, l lookup) error {
 	w.store.beginLookup(f.resource, l.key)
-	var found object
-	defer func() { w.store.finishLookup(f.resource, l.key, found) }() // stores found, unless it is still nil
-	var raw json.RawMessage
-	err := w.api.Get(ctx, f.objectPath(f.version, l.key), &raw)
+	found, err := f.readOne(ctx, l.key)
+	defer w.store.finishLookup(f.resource, l.key, found)
 	switch {
 	case listwatch.Refused(err, http.StatusNotFound):
 		w.missing.add(l, time.Now())
@@ -146,10 +143,7 @@ func (w *Watcher) fetch(ctx context.Context, f *feed, l lookup) error {
 		return nil
 	case listwatch.Refused(err, http.StatusForbidden):
 		return nil // the feed of the resource reports the missing permission
-	case err != nil:
-		return err
 	}
-	_, found, err = f.readObject(f.reader, func(into any) error { return json.Unmarshal(raw, into) })
 	return err
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/command/plan"
 	"github.com/spokedns/spokedns/webhook/command/takeover"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
@@ -166,6 +167,6 @@ func serve(ctx context.Context, version string, args []string, stdout, stderr io
 		return err
 	}
 	interrupt.NeedsCleanup(ctx)
-	in.OfExternalDNS = externaldns.SelectionOfChart()
+	in.OfExternalDNS, in.ReadExternalDNS = externaldns.SelectionOfChart(), dryrun.OwnExternalDNS()
 	return server.Run(ctx, in, f, content, stderr)
 }

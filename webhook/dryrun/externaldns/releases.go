@@ -22,8 +22,8 @@ import (
 	"github.com/spokedns/spokedns/internal/ownership"
 )
 
-// Latest is the minor version of the latest release, which the chart installs.
-const Latest = 24
+// The minor versions of the oldest supported release, and of the latest one, which the chart installs.
+const Oldest, Latest = 20, 24
 
 // addedFlags returns the flags that the latest release has, and the linked one lacks. Only LegacyPrefixFlag affects the records.
 func addedFlags() map[string]flagDefinition {

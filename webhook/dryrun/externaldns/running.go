@@ -35,6 +35,9 @@ type Running struct {
 // Before reports whether its release is known to be older than v0.MINOR.
 func (r *Running) Before(minor uint) bool { return isBefore(r.Release, minor) }
 
+// IsSupported reports whether its release is known to be one from Oldest to Latest.
+func (r *Running) IsSupported() bool { return !r.Before(Oldest) && r.Before(Latest+1) }
+
 func isBefore(release string, minor uint) bool {
 	v, err := version.ParseGeneric(release)
 	return err == nil && v.LessThan(version.MajorMinor(0, minor))

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
@@ -48,6 +49,9 @@ func selectionOf(args []string, release string) (*Selection, error) {
 
 // Policy returns the --policy.
 func (s *Selection) Policy() string { return s.config.Policy }
+
+// Interval returns the --interval.
+func (s *Selection) Interval() time.Duration { return s.config.Interval }
 
 // DomainFlags returns the domain filters, for messages.
 func (s *Selection) DomainFlags() string {

@@ -3,6 +3,7 @@ package commandline
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 // Flags are the flags of every command. The environment variable of a flag is its name in upper case: LOG_LEVEL for --log-level.
@@ -43,8 +45,15 @@ type Invocation struct {
 
 	given map[any]string // address of each field that was set → its flag or variable
 
-	OfExternalDNS finding.Flags // what the flags of external-dns select; nil if they are unknown
+	OfExternalDNS   finding.Flags   // what the flags of external-dns select; nil if they are unknown
+	ReadExternalDNS ReadExternalDNS // nil outside a pod, and for commands
 }
+
+// ReadExternalDNS reads the version and the flags of the external-dns beside the webhook.
+type ReadExternalDNS func(context.Context, *rest.Config) (Predict, error)
+
+// Predict returns what an external-dns publishes beside a webhook with a configuration.
+type Predict func(*config.File) immediate.Prediction
 
 // Command is a command of the program. Its help shows its own flags before those of the configuration.
 type Command struct {

@@ -57,13 +57,14 @@ type Report struct {
 
 // State is what a webhook knows at one moment.
 type State struct {
-	Now         time.Time
-	HasRequests bool      // external-dns has sent one
-	LastListing time.Time // when the zones were last read for external-dns; zero if they never were
-	LogCommand  string    // prints the log of external-dns; "" outside a pod
-	HasNewSite  bool      // the first address of a site is being read, or has just been read
-	NotReady    string    // why the webhook is not ready
-	Health      view.Health
+	Now          time.Time
+	HasRequests  bool      // external-dns has sent one
+	LastListing  time.Time // when the zones were last read for external-dns; zero if they never were
+	LogCommand   string    // prints the log of external-dns; "" outside a pod
+	HasNewSite   bool      // the first address of a site is being read, or has just been read
+	NotReady     string    // why the webhook is not ready
+	WhyNamesWait string    // see view.Provider.WhyNamesWait
+	Health       view.Health
 
 	// These are nil before the first configuration.
 	*view.Knowledge

@@ -32,6 +32,7 @@ func (s *State) checkSettings() []Result {
 	}
 
 	s.checkPermissions(&l)
+	s.checkNewNames(&l)
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Addresses)) {
 		if addresses := s.Cluster.Addresses[name]; len(addresses) > 0 {
 			l.add(Passed, "target", name+" has "+strings.Join(addresses, ", "), "")
@@ -61,6 +62,26 @@ func (s *State) checkSettings() []Result {
 		}
 	}
 	return l.all
+}
+
+// checkNewNames says whether new names wait for external-dns.
+func (s *State) checkNewNames(l *lines) {
+	const check, wait = "new names", "they wait for a synchronization of external-dns"
+	var slow []string
+	for _, v := range s.Views.All {
+		if v.HasAdjuster() {
+			slow = append(slow, v.Name)
+		}
+	}
+	switch {
+	case s.RunsOnCopies || s.has(problem.NameOmitted):
+	case s.WhyNamesWait != "":
+		l.add(Skipped, check, wait+", because "+s.WhyNamesWait, "")
+	case slow != nil:
+		l.add(Skipped, check, wait+" if one of these views publishes them, which write to another provider: "+strings.Join(slow, ", "), "")
+	default:
+		l.add(Passed, check, "those of Ingresses, LoadBalancer Services and HTTPRoutes are published at once", "")
+	}
 }
 
 // mentions reports whether a problem has a text, which both have from the same source.

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// These limit the writes, however many names change.
-	writesPerSecond = 10
+	// These limit the writes, however many names change. They are made one at a time, so that a busy API server gets fewer.
+	writesPerSecond = 40
 	writeBurst      = 100
 	// A plan is carried out for at most planLifetime, so that no outdated state is written, and a new problem need not wait.
 	planLifetime = 15 * time.Second

@@ -206,14 +206,14 @@ func TestRecordsThatMayBeOfAnotherTeamAreNotShown(t *testing.T) {
 
 func TestManyNamesCauseFewWritesAndDelayNoOtherTeam(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		for i := range 1500 {
+		for i := range 5000 {
 			c.rows = append(c.rows, row("shop", fmt.Sprint(i), status.Published, ""))
 		}
 		c.rows = append(c.rows, row("shop", "late", status.Held, "paused"), row("blog", "www", status.Published, ""))
-		if writes := c.run(time.Second); writes > 250 || c.stored("late.example.org") == nil || c.stored("www.example.org") == nil {
-			c.Errorf("the first %d writes must be at most 250, and have the problem and the other team", writes)
+		if writes := c.run(time.Second); writes > 700 || c.stored("late.example.org") == nil || c.stored("www.example.org") == nil {
+			c.Errorf("the first %d writes must be at most 700, and have the problem and the other team", writes)
 		}
-		if c.run(3 * time.Minute); len(c.objects) != len(c.rows) {
+		if c.run(150 * time.Second); len(c.objects) != len(c.rows) {
 			c.Errorf("got %d DNSNames, want %d", len(c.objects), len(c.rows))
 		}
 	})

@@ -8,13 +8,15 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/status/report"
 )
 
 const (
-	// These limit the Events on objects, however many names change.
-	eventsPerSecond = 2
-	eventBurst      = 100
+	// These limit the Events on objects, however many names change. They are created one at a time, each after a pause as long as the last
+	// request, so that a busy API server gets fewer.
+	eventsPerSecond = 40
+	eventBurst      = eventsPerSecond * int(maxPause/time.Second)
 
 	// The pause after a survey is surveyCostFactor times its duration, within these limits.
 	surveyCostFactor = 400
@@ -90,7 +92,7 @@ func (o *Objects) tell(ctx context.Context, r *dueReport, survey *report.Survey)
 			o.limit.Reserve()
 			isDelivered, _ = o.sender.send(ctx, r.Object.Ref, event)
 		}
-		if !isDelivered {
+		if _ = sleep.For(ctx, time.Since(now)); !isDelivered { // the next request notices the end of ctx
 			r.entry.failedAt = now
 			return false
 		}

@@ -215,8 +215,13 @@ func TestManyNamesCauseFewRequestsAndDelayNoOtherTeam(t *testing.T) {
 				c.t.Errorf("%s: a new name waits behind the others", reason)
 			}
 			c.run(36 * time.Second)
-			if c.requests < 200 || c.requests > 225 {
-				c.t.Errorf("%s: %d requests in a minute, want a burst of 100 and two a second", reason, c.requests)
+			if c.requests > 3000 {
+				c.t.Errorf("%s: %d requests in a minute, want at most a burst of 600 and 40 a second", reason, c.requests)
+			}
+			if level == report.Warning {
+				if c.run(4 * time.Minute); c.requests != 10_001 {
+					c.t.Errorf("%d requests in five minutes, want one for each object", c.requests)
+				}
 			}
 		})
 	}
@@ -345,8 +350,8 @@ func TestAWarningEndsEvenIfAShortWaitFollowsIt(t *testing.T) {
 
 func TestEventsBeyondTheRateLimitNeedFewSurveys(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		for i := range 400 {
-			c.set(fmt.Sprint("shop/web-", i), report.Published, report.Changed, "203.0.113.7")
+		for i := range 4000 {
+			c.set(fmt.Sprint("shop/web-", i), report.Held, report.Warning, "")
 		}
 		surveys := 1
 		for progress := c.objects.Update(c.t.Context(), c.survey); !progress.DueAt.IsZero(); {
@@ -356,8 +361,8 @@ func TestEventsBeyondTheRateLimitNeedFewSurveys(t *testing.T) {
 				surveys++
 			}
 		}
-		if len(c.created) != 400 || surveys > 12 {
-			c.t.Errorf("%d surveys created %d Events, want 400 from at most 12", surveys, len(c.created))
+		if len(c.created) != 4000 || surveys > 12 {
+			c.t.Errorf("%d surveys created %d Events, want 4000 from at most 12", surveys, len(c.created))
 		}
 	})
 }

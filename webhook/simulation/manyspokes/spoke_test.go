@@ -10,15 +10,19 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/server"
 	"github.com/spokedns/spokedns/webhook/server/backendkind"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
+	"github.com/spokedns/spokedns/webhook/view/immediate"
 )
 
 const txtPrefix = "_owner-%{record_type}."
@@ -109,7 +113,16 @@ func (s *spoke) apply(c change) {
 // run synchronizes until ctx ends. Like external-dns, it checks once a second whether the interval is over.
 func (s *spoke) run(ctx context.Context, example string, network server.Network, e *externaldns.ExternalDNS) {
 	f, interval := configurationOf(s.values(example), s.number, s.edit)
-	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), s.log, new(slog.LevelVar)))
+	pod := &corev1.PodSpec{Containers: []corev1.Container{
+		{Image: "external-dns:v0.24.0", Args: append(flagsOf(s.number), "--interval="+interval.String(), "--"+externaldns.LegacyPrefixFlag)},
+	}}
+	if why := dryrun.Predict(pod, f).WhyUnknown; why != "" {
+		panic(why)
+	}
+	readPod := func(context.Context, *rest.Config) (commandline.Predict, error) {
+		return func(f *config.File) immediate.Prediction { return dryrun.Predict(pod, f) }, nil
+	}
+	webhook := must(server.New(&commandline.Invocation{ReadExternalDNS: readPod}, f, s.api.Config(), s.log, new(slog.LevelVar)))
 	handler, stop, err := webhook.StartOn(ctx, network, f)
 	s.protocol.webhook = must(handler, err)
 	defer stop()

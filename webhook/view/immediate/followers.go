@@ -41,6 +41,7 @@ type group struct {
 	names     []Name
 	isPlain   bool // see policy.Decision
 	isCompact bool // the Input only has these names, and returns all of them at once
+	isAhead   bool // the Shortcut has decided them, and no synchronization yet
 }
 
 // After returns the Followers after a synchronization. Two kinds of names continue as they were last decided, so that a dead address is

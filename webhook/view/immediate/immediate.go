@@ -1,7 +1,8 @@
 // Package immediate changes records without external-dns. When a fact changes, the affected hosts go through the same rules again, and the
 // result goes through the gate. The next synchronization then has nothing to do.
 //
-// It computes no address itself. It only changes the values of records that external-dns owns, and that have the former result.
+// It computes no address itself. It changes the values of records that external-dns owns and that have the former result, and creates the
+// names that external-dns would certainly create.
 package immediate
 
 import (
@@ -37,19 +38,23 @@ type Provider struct {
 	// Followers returns those of the last synchronization, and SynchronizedAt when the last complete one has begun.
 	Followers      func() *Followers
 	SynchronizedAt func() time.Time
-	// IsPredictable reports whether external-dns has requested a record, and will store its next values as the rules return them.
-	IsPredictable func(*zones.View, backend.Key) bool
+	// IsRequested reports whether external-dns has requested a record in its last synchronization.
+	IsRequested func(*zones.View, backend.Key) bool
+
+	NewNames
 }
 
 // Updater remembers which changes it has made, and which are open. It survives a reload. The zero value is ready to use. Calls of the
 // same method must not overlap.
 type Updater struct {
-	mu sync.Mutex
+	Shortcut Shortcut
+
+	mu sync.Mutex // it is taken before that of the Shortcut
 
 	targets    causes                // by name
 	handled    map[string]*tree.Node // the state of each target at the last call of FollowTargets
 	followers  *Followers            // at that time
-	hasApplied bool                  // external-dns has made changes since then
+	hasApplied bool                  // external-dns or the Shortcut has made changes since then
 
 	hosts        causes
 	moves        map[string]move // the open ones, by host
@@ -198,8 +203,14 @@ func (u *Updater) NoteSynchronization(objects claim.Facts) {
 	}
 }
 
-// NoteApplied notes that external-dns has made changes. It may have planned them before the last change of a target.
-func (u *Updater) NoteApplied() {
+// NoteApplied notes that external-dns has made changes. It reports whether one of them is outdated, although its host counts as published.
+func (u *Updater) NoteApplied(planned []*write.Entry) (isOutdated bool) {
+	u.noteWritten()
+	return u.Shortcut.noteApplied(planned)
+}
+
+// noteWritten notes changes that may have been decided before the last change of a target.
+func (u *Updater) noteWritten() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.hasApplied = true

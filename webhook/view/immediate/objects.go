@@ -1,7 +1,9 @@
 package immediate
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -21,15 +23,25 @@ type move struct {
 	before []claim.Facts // all objects before it, and before the latest change if an attempt has only reached some views
 }
 
-// FollowObjects gives names the new addresses of their objects. A record is changed only if the rules, applied to the former address,
-// result in the existing record: then external-dns will request the new address, too.
+// FollowObjects publishes the changes of objects that need no external-dns: new addresses, and new names.
 func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.Changes) (Moved, error) {
 	objects := p.Objects()
+	moved, moveErr := u.readdress(ctx, p, changes, objects)
+	created, createErr := u.Shortcut.publish(ctx, p, changes.Version, objects)
+	if moved.Records += created; created > 0 {
+		u.noteWritten()
+	}
+	return moved, errors.Join(moveErr, createErr, u.Shortcut.withdraw(ctx, p))
+}
+
+// readdress gives names the new addresses of their objects. A record is changed only if the rules, applied to the former address, result in
+// the existing record: then external-dns will request the new address, too.
+func (u *Updater) readdress(ctx context.Context, p *Provider, changes claim.Changes, objects claim.Facts) (Moved, error) {
 	due, jobs := u.dueHosts(changes, objects)
 	if len(jobs) == 0 {
 		return Moved{}, nil
 	}
-	snapshot, listErr := snapshotWithZonesOf(ctx, p, nil)
+	snapshot, listErr := p.recentZones(ctx)
 	if snapshot == nil {
 		return u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), nil, listErr)
 	}
@@ -51,11 +63,19 @@ func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.
 				v := p.Zones.Views.ByName[n.View]
 				_, isInUse := snapshot.Zoning.ZoneOf(v, n.Host)
 				isResult := func(f decided) bool { return slices.Equal(f.valuesOf(n)(r.Key), r.Values) }
-				return isInUse && slices.ContainsFunc(former, isResult) && p.IsPredictable(v, r.Key)
+				isRequested := p.IsRequested(v, r.Key) || u.Shortcut.createdFor(host) != nil
+				return isInUse && slices.ContainsFunc(former, isResult) && isRequested && !v.HasAdjuster()
 			})
 		}
 	}
 	return u.carryOut(ctx, p, slices.Collect(maps.Values(jobs)), snapshot, nil)
+}
+
+// recentZones returns the records, and takes at most half of the remaining time.
+func (p *Provider) recentZones(ctx context.Context) (*zones.Snapshot, error) {
+	ctx, cancel := zones.WithHalfTime(ctx)
+	defer cancel()
+	return p.Zones.Recent(ctx)
 }
 
 // dueHosts returns the hosts whose object only has a new address, and an empty job for each.
@@ -84,7 +104,8 @@ func (u *Updater) dueHosts(changes claim.Changes, objects claim.Facts) (due map[
 	due, jobs = map[string]move{}, map[string]*job{}
 	for host, m := range open {
 		m.before = slices.DeleteFunc(slices.Clone(m.before), func(before claim.Facts) bool {
-			return u.synchronized == nil || !hasOnlyNewAddress(host, before.ByRef(m.object), u.synchronized.ByRef(m.object), objects)
+			return u.synchronized == nil ||
+				!hasOnlyNewAddress(host, before.ByRef(m.object), cmp.Or(u.Shortcut.createdFor(host), u.synchronized.ByRef(m.object)), objects)
 		})
 		if len(m.before) == 0 {
 			if delete(open, host); u.hosts[host] != nil {

@@ -1,6 +1,7 @@
 package immediate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -10,17 +11,57 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/annotation"
 	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // This file is all that the package assumes about external-dns.
 
+// Prediction is what the version and the flags of external-dns say about the names that it publishes.
+type Prediction struct {
+	WhyUnknown string                             // why they can have an effect that the configuration does not describe; "" if they have none
+	Manages    func(host, recordType string) bool // whether they select a record; only set without WhyUnknown
+}
+
+// isPredictable reports whether endpointsOf is exactly what external-dns reports for a host of an object that its filters select.
+func isPredictable(c *claim.Claim, host string) bool {
+	known := []string{"controller", "target", "ttl", "webhook-target", "webhook-ttl", "webhook-view"}
+	switch {
+	case c.Kind == "ingress":
+		known = append(known, "hostname", "ingress-hostname-source")
+	case c.Kind == "service" && c.ServiceType == "LoadBalancer":
+		known = append(known, "hostname")
+	case c.Kind != "httproute": // the releases of external-dns differ in the hosts that annotations give a Route
+		return false
+	}
+	for key := range c.Annotations {
+		name, isNewer := strings.CutPrefix(key, annotation.Prefix)
+		name, isOlder := strings.CutPrefix(name, annotation.AlphaPrefix)
+		_, hasOlder := c.Annotations[annotation.AlphaPrefix+name]
+		if isNewer && hasOlder || (isNewer || isOlder) && !slices.Contains(known, name) {
+			return false
+		}
+	}
+	targets := c.TargetsOf(host)
+	isAlias := func(target string) bool { return endpoint.SuitableType(target) == endpoint.RecordTypeCNAME }
+	hasPlainTargets := len(targets) == 1 || len(targets) == 0 && c.Awaits(host) || len(targets) > 1 && !slices.ContainsFunc(targets, isAlias)
+	return isPlainHost(host) && hasPlainTargets && c.Names(host) && c.Unknown == "" && !c.IsTerminating && !c.IsSolver
+}
+
+// isPlainHost is false for wildcards and names such as _acme-challenge, which concern other names, too. It is also false for international
+// names, whose spelling in the object may be too long for external-dns.
+func isPlainHost(host string) bool {
+	return !strings.ContainsAny(host, "*_") && !strings.Contains(host, "xn--")
+}
+
 // endpointsOf returns the endpoints that external-dns creates for the addresses of an object.
 func endpointsOf(c *claim.Claim, host string) (all []*endpoint.Endpoint) {
+	ttl := policy.AnnotatedTTL(cmp.Or(c.Annotations[annotation.Prefix+"ttl"], c.Annotations[annotation.AlphaPrefix+"ttl"]))
 	for _, typ := range []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
 		ofType := slices.DeleteFunc(slices.Clone(c.TargetsOf(host)), func(t string) bool { return endpoint.SuitableType(t) != typ })
 		if len(ofType) > 0 && c.Names(host) {
-			all = append(all, endpoint.NewEndpoint(host, typ, ofType...).WithLabel(endpoint.ResourceLabelKey, c.Ref.String()))
+			all = append(all, endpoint.NewEndpointWithTTL(host, typ, ttl, ofType...).WithLabel(endpoint.ResourceLabelKey, c.Ref.String()))
 		}
 	}
 	return all

@@ -21,12 +21,16 @@ const partSize = 1024
 // failed. Without any, it is fast.
 func (u *Updater) FollowTargets(ctx context.Context, p *Provider) (Moved, error) {
 	targets := p.Targets()
-	due, jobs, isNews := u.dueTargets(targets, p.Followers())
+	ahead, isAhead := u.Shortcut.followers(p)
+	due, jobs, isNews := u.dueTargets(targets, p.Followers(), ahead)
 	if len(jobs) == 0 {
 		return Moved{}, nil
 	}
 	snapshot, listErr := snapshotWithZonesOf(ctx, p, due) // if only some zones cannot be read, the records in the others are still changed
 	for i := 0; i < len(due) && snapshot != nil; i++ {
+		if len(isAhead) > 0 && !due[i].isAhead { // the last synchronization had a former version of their objects
+			due[i].names = slices.DeleteFunc(slices.Clone(due[i].names), func(n Name) bool { return isAhead[n.Host] })
+		}
 		for _, part := range due[i].parts(p, targets) {
 			part.addChanges(jobs[part.target], p, targets, snapshot)
 		}
@@ -40,12 +44,14 @@ func (u *Updater) FollowTargets(ctx context.Context, p *Provider) (Moved, error)
 
 // dueTargets returns the names that the rules must decide again, and an empty job for each of their targets. isNews has the targets that
 // have changed. After a synchronization, the others are due with the names that were left, whose report must end with its cause.
-func (u *Updater) dueTargets(targets *tree.Tree, followers *Followers) (due []group, jobs map[string]*job, isNews map[string]bool) {
+func (u *Updater) dueTargets(
+	targets *tree.Tree, followers *Followers, ahead []group,
+) (due []group, jobs map[string]*job, isNews map[string]bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	jobs, isNews = map[string]*job{}, map[string]bool{}
-	isFollowed := map[string]bool{}
-	for _, g := range followers.all() {
+	isFollowed, groups := map[string]bool{}, slices.Concat(followers.all(), ahead)
+	for _, g := range groups {
 		now, decided, handled := targets.Node(g.target), g.Facts.Targets.Node(g.target), u.handled[g.target]
 		if now == nil || now.IsFixed() {
 			continue
@@ -60,7 +66,7 @@ func (u *Updater) dueTargets(targets *tree.Tree, followers *Followers) (due []gr
 	}
 	maps.DeleteFunc(u.targets, func(target string, _ *cause) bool { return !isFollowed[target] })
 
-	for _, g := range followers.all() {
+	for _, g := range groups {
 		if !isFollowed[g.target] {
 			continue
 		}
@@ -156,7 +162,7 @@ func snapshotWithZonesOf(ctx context.Context, p *Provider, groups []group) (*zon
 	ctx, cancel := zones.WithHalfTime(ctx)
 	defer cancel()
 	snapshot, listErr := p.Zones.Current(ctx)
-	if snapshot == nil || !snapshot.Zoning.HasUnused() || len(groups) == 0 {
+	if snapshot == nil || !snapshot.Zoning.HasUnused() {
 		return snapshot, listErr
 	}
 	zonesOfNames := map[zones.ViewZone]bool{}

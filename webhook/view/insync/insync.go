@@ -10,9 +10,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// maxInformerLag is how much later than this webhook external-dns can see a change. After that time, a missing object counts as filtered
+// MaxInformerLag is how much later than this webhook external-dns can see a change. After that time, a missing object counts as filtered
 // out.
-const maxInformerLag = 3 * time.Second
+const MaxInformerLag = 3 * time.Second
 
 // Endpoint is a record that external-dns has found.
 type Endpoint struct {
@@ -30,7 +30,7 @@ func Complete(
 	endpoints iter.Seq[*Endpoint], claims claim.Facts, filter Filter, changes []claim.Change, now time.Time,
 ) (complete bool, behind []string) {
 	behind = outdated(endpoints, claims, filter, changes, now)
-	return len(behind) == 0 && allKnown(endpoints, claims) && hasTemplateNames(endpoints, claims, changes, now), behind
+	return len(behind) == 0 && AllKnown(endpoints, claims) && hasTemplateNames(endpoints, claims, changes, now), behind
 }
 
 // hasTemplateNames reports whether external-dns has the current targets of each object that has just changed and names no host. A template
@@ -38,7 +38,7 @@ func Complete(
 func hasTemplateNames(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) bool {
 	requested, found := map[string][]string{}, map[string][]string{} // by object
 	for _, change := range changes {
-		if c := claims.ByRef(change.Ref); c != nil && len(c.Hosts) == 0 && now.Sub(change.At) < maxInformerLag {
+		if c := claims.ByRef(change.Ref); c != nil && len(c.Hosts) == 0 && now.Sub(change.At) < MaxInformerLag {
 			requested[c.Ref.String()] = c.Targets
 		}
 	}
@@ -58,8 +58,8 @@ func hasTemplateNames(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes
 	return true
 }
 
-// allKnown reports whether the claims would show every change of the endpoints' objects. They do not for a NodePort Service, for example.
-func allKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
+// AllKnown reports whether the claims would show every change of the endpoints' objects. They do not for a NodePort Service, for example.
+func AllKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
 	for e := range endpoints {
 		ref, ok := claim.ParseRef(e.Object)
 		if !ok {
@@ -121,11 +121,11 @@ func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, filter Filter, 
 	return hosts
 }
 
-// justChangedHosts returns the host names of the changes within maxInformerLag, and those that the changed objects have now.
+// justChangedHosts returns the host names of the changes within MaxInformerLag, and those that the changed objects have now.
 func justChangedHosts(claims claim.Facts, changes []claim.Change, now time.Time) map[string]bool {
 	hosts := map[string]bool{}
 	for _, change := range changes {
-		if now.Sub(change.At) >= maxInformerLag {
+		if now.Sub(change.At) >= MaxInformerLag {
 			continue
 		}
 		for _, host := range change.Hosts {

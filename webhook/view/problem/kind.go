@@ -33,6 +33,7 @@ const (
 	FailoverFailed       Kind = "FailoverFailed"
 	FailoverPutOff       Kind = "FailoverPutOff"
 	FailoverIncomplete   Kind = "FailoverIncomplete"
+	NameOmitted          Kind = "NameOmitted"
 	HealthCheckFails     Kind = "HealthCheckFails"
 	MemberFails          Kind = "MemberFails"
 	EndpointsUnknown     Kind = "EndpointsUnknown"

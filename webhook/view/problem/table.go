@@ -90,6 +90,9 @@ var table = []Definition{{
 	Kind: FailoverIncomplete, Severity: Warning, Patience: Briefly, Check: "target", Alert: "SpokednsFailoverIncomplete",
 	Meaning: "A target's new address has not reached all names",
 }, {
+	Kind: NameOmitted, Severity: Warning, Patience: AtOnce, Check: "new names", WhyNoAlert: "New names only take longer",
+	Meaning: "external-dns omits a name that the webhook has created ahead of it",
+}, {
 	Kind: HealthCheckFails, Severity: Warning, Patience: Briefly, Check: "target",
 	Meaning: "An address fails its health check", Names: []string{doubtful}, WhyNoAlert: "`NamesFailing` has one, if a name uses the address",
 }, {

@@ -3,6 +3,7 @@
 package synchronization
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -211,9 +212,22 @@ func (s *State) HaveViewsChanged() bool {
 
 // IsInSync reports whether everything that the objects request in this version of the object index is published.
 func (s *State) IsInSync(version uint64) bool {
+	published, isKnown := s.InSyncVersion()
+	return isKnown && published == version
+}
+
+// InSyncVersion returns the version for which IsInSync is true, if there is one.
+func (s *State) InSyncVersion() (version uint64, exists bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.inSyncVersion != nil && *s.inSyncVersion == version
+	return *cmp.Or(s.inSyncVersion, new(uint64)), s.inSyncVersion != nil
+}
+
+// BeganAt returns a time after which external-dns reads its objects for the running or the next Adjust.
+func (s *State) BeganAt() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.beganAt
 }
 
 // IsSettled reports whether external-dns has received the last listing, which may be nil, and the result of its Adjust is stable.

@@ -46,7 +46,7 @@ type Origin int8
 // The origins of changes.
 const (
 	FromPlan     Origin = iota // everything that external-dns requests
-	FromWebhook                // new addresses of some names, which do not wait for external-dns
+	FromWebhook                // new names and new addresses, which do not wait for external-dns
 	fromClusters               // the records of all clusters; see Writer.WriteShared
 )
 

@@ -90,7 +90,25 @@ func (w *Writer) Write(ctx context.Context, jobs []*Job, snapshot *zones.Snapsho
 	}
 	done := w.Zones.Writing()
 	w.runInOrder(ctx, jobs, snapshot, out)
-	done()
+	done(knownChanges(jobs, snapshot, out)...)
+}
+
+// knownChanges returns the changes of finished jobs, or nil if only a listing shows what the zones have now.
+func knownChanges(jobs []*Job, snapshot *zones.Snapshot, out *Outcome) (made []zones.Change) {
+	if out.Origin != FromWebhook || len(out.Failures) > 0 {
+		return nil
+	}
+	for _, j := range jobs {
+		for _, x := range j.Entries {
+			if len(made) > zones.MaxOwnChanges || out.Failed(x) || snapshot.SharedAt(j.View, x.Unit) != nil {
+				return nil
+			}
+			if !x.Guard {
+				made = append(made, zones.Change{ViewZone: j.View.In(j.Zone), Key: x.Key, New: x.New})
+			}
+		}
+	}
+	return made
 }
 
 // run makes the changes of several jobs at a time.

@@ -84,6 +84,7 @@ type Lister struct {
 	unserved    atomic.Pointer[unservedZones] // as of the last synchronization
 	writes      atomic.Uint64                 // the number of started and finished writes: earlier listings are outdated
 	running     atomic.Int32                  // writes that are not done
+	own         ownChanges
 	outages     outages
 	probes      probes
 	degraded    degradedServers
@@ -104,16 +105,6 @@ func (z *Lister) Last() *Snapshot { return z.last.Load() }
 
 // Zoning returns the zones of the views, as of the last synchronization.
 func (z *Lister) Zoning() *Zoning { return z.zoning.Load() }
-
-// Writing marks all snapshots as outdated, now and again when done is called after the last write.
-func (z *Lister) Writing() (done func()) {
-	z.writes.Add(1)
-	z.running.Add(1)
-	return func() {
-		z.writes.Add(1)
-		z.running.Add(-1)
-	}
-}
 
 // IsWriting reports whether a write has begun and is not done yet.
 func (z *Lister) IsWriting() bool { return z.running.Load() > 0 }

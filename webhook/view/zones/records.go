@@ -25,6 +25,10 @@ type Records struct {
 	byName   atomic.Pointer[map[*View]*nameIndex] // nil: not built yet, see index
 	build    sync.Once                            // of byName
 
+	// These are only set by withChanges.
+	unchanged *Records
+	changed   map[ViewRecord][]listedRRset // the keys only have a name
+
 	// These functions compute their results at the first call, see recordsOf.
 	withOtherPrefix func() map[viewKey]otherName       // ownership records with another prefix, by the records that they describe
 	owners          func() ([]*backend.RRset, bool)    // the ownership record of every record; false: external-dns must find them
@@ -45,12 +49,23 @@ func recordsOf(contents []Content, views *Views, registry ownership.Registry, id
 
 // index returns the index of each view. It is built at the first call.
 func (r *Records) index() map[*View]*nameIndex {
+	if r.unchanged != nil {
+		return r.unchanged.index()
+	}
 	r.build.Do(func() {
 		if r.byName.Load() == nil { // otherwise reuseIndex has set it
 			r.byName.Store(new(indexByName(r.contents)))
 		}
 	})
 	return *r.byName.Load()
+}
+
+// BuildIndexes does the passes over all records that the first lookup of a new name would otherwise have to wait for.
+func (r *Records) BuildIndexes() {
+	r.index()
+	r.withOtherPrefix()
+	r.types()
+	r.otherOwners()
 }
 
 // reuseIndex takes over the index of the last records if all names have the same positions, as they do when only an address has changed.
@@ -123,8 +138,14 @@ func (r *Records) fill(e *endpoint.Endpoint, content *Content, set *backend.RRse
 // RRsets yields the records with a name, each with its zone.
 func (r *Records) RRsets(v *View, name string) iter.Seq2[*Content, *backend.RRset] {
 	return func(yield func(*Content, *backend.RRset) bool) {
-		if index := r.index()[v]; index != nil {
+		sets, hasChanged := r.changed[v.Record(backend.Key{Name: name})]
+		if index := r.index()[v]; index != nil && !hasChanged {
 			index.each(name, yield)
+		}
+		for _, listed := range sets {
+			if !yield(listed.content, listed.set) {
+				return
+			}
 		}
 	}
 }

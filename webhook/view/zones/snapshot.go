@@ -14,8 +14,10 @@ type Snapshot struct {
 	writes   uint64 // the number of started and finished writes before it was taken
 	Zoning   *Zoning
 	ListedAt time.Time
-	Contents []Content
-	Sharing  []*Content // zones with names that several clusters publish
+	// WrittenUpTo is the time up to which it has all changes of the webhook, if that is after ListedAt.
+	WrittenUpTo time.Time
+	Contents    []Content
+	Sharing     []*Content // zones with names that several clusters publish
 }
 
 // SharedAt returns the zone in which several clusters publish a name of a view, or nil if there is none.

@@ -40,10 +40,16 @@ func (v *View) Clamp(ttl time.Duration) time.Duration {
 // ClampAdjusted is Clamp for a record that the backend may have adjusted. The backend's Adjust has already received the view's TTL, so a
 // TTL of 0 in its result means that the DNS service stores no TTL for the record.
 func (v *View) ClampAdjusted(ttl time.Duration) time.Duration {
-	if _, adjusts := v.Backend.(backend.Adjuster); adjusts && v.Backend.Limits().DefaultTTL == 0 {
+	if v.HasAdjuster() && v.Backend.Limits().DefaultTTL == 0 {
 		return v.Backend.Limits().Clamp(ttl)
 	}
 	return v.Clamp(ttl)
+}
+
+// HasAdjuster reports whether the view's DNS service decides in which form it stores a record. Only an Adjust asks it.
+func (v *View) HasAdjuster() bool {
+	_, adjusts := v.Backend.(backend.Adjuster)
+	return adjusts
 }
 
 // HasOwnersInCluster reports whether the ownership records of the view are stored in the cluster instead of its zones.
