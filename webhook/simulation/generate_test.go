@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/zonesource"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // generate returns the history of a seed. The numbers for maybe and chance are percentages, and repeating a value makes it more likely.
@@ -45,9 +46,7 @@ func generate(seed uint64) *history {
 	for i := range g.Steps {
 		g.Steps[i].IsStuck = g.Steps[i].Delete != "" && g.exposure.chance(40)
 	}
-	if g.exposure.chance(85) {
-		g.insertNewName()
-	}
+	g.insertNewName()
 	return g.history
 }
 
@@ -71,6 +70,21 @@ func (g *generator) insertNewName() {
 		Labels: map[string]string{}, Annotations: map[string]string{},
 	}
 	g.drawFieldsOfKind(o)
+	at := g.IntN(len(g.Steps) + 1)
+	if g.chance(85) { // otherwise, most names would meet a fault, a filter or a rule that drops them
+		o.Namespace, o.NodePort, o.Templated, at = "a", false, false, 0
+		if isRoute(o.Kind) {
+			o.Gateways, o.Listener = []string{"outer"}, ""
+		} else {
+			o.Addresses = []string{"198.51.100.249"}
+		}
+		if o.Class != "" || g.Installation.IngressClasses != nil && o.Kind == "ingress" {
+			o.Class = "nginx"
+		}
+		g.Config.NoFailover = g.Config.NoFailover && g.chance(50)
+		rules := &g.Config.Views[0].Rules
+		*rules = slices.Insert(*rules, 0, policy.Rule{Match: policy.Match{Hosts: g.hosts}, Action: policy.Keep})
+	}
 	steps := []step{{Put: o, Wait: time.Duration(pick(g, 0, 1, 6, 12, 25)) * time.Second}}
 	switch next := (step{Wait: time.Duration(pick(g, 0, 6, 25)) * time.Second}); g.IntN(4) {
 	case 0:
@@ -81,7 +95,10 @@ func (g *generator) insertNewName() {
 		next.Delete = o.Name
 		steps = append(steps, next)
 	}
-	g.Steps = slices.Insert(g.Steps, pick(g, 0, g.IntN(len(g.Steps)+1)), steps...)
+	if g.Installation.Latency > 0 && at == 0 {
+		steps = slices.Insert(steps, 0, step{Wait: 3 * time.Second}) // the first synchronization must have ended
+	}
+	g.Steps = slices.Insert(g.Steps, at, steps...)
 }
 
 // insertPause inserts a step that pauses the names of an object. The next change of that object ends the pause.

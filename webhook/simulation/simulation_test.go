@@ -28,7 +28,12 @@ var (
 )
 
 func TestRandomHistoriesKeepAllProperties(t *testing.T) {
-	runSeeds(t, defaultHistories, generate, simulate)
+	var all, reached int
+	runSeeds(t, defaultHistories, generate, countingNewNames(&all, &reached))
+	const largeSample = 400
+	if t.Logf("%d of %d histories create a name at once", reached, all); all >= largeSample && 2*reached <= all && !t.Failed() {
+		t.Error("that is not the majority")
+	}
 }
 
 func TestRandomFleetsKeepAllProperties(t *testing.T) {
@@ -138,7 +143,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		r := &run{cluster: s.cluster, hosts: s.hosts, moments: s.settleMoments(ctx)}
 
 		r.checkUnknown() // a missing Gateway or address must not publish an excluded name
-		if isShort := len(h.Steps) <= 2; isShort {
+		if isShort := len(h.Steps) <= 4; isShort {
 			afterLastStep := r.moments[len(h.Steps)].world
 			s.checkAddressOnly(ctx, afterLastStep) // compares what an object publishes with its address and without
 		}

@@ -136,6 +136,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	obstructed := call.conclude(ctx)
 	kept, err := a.retainer.recordsToKeep(ctx, &adjusted{
 		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused, special: call.special,
+		goneAt: backlog.GoneAt(),
 	})
 	if err != nil {
 		return err

@@ -161,7 +161,10 @@ func (a *applier) create(ctx context.Context, entries []*write.Entry, snapshot *
 	if err != nil {
 		return err
 	}
-	return a.gate.carryOut(ctx, entries, snapshot, write.FromWebhook)
+	if err = a.gate.carryOut(ctx, entries, snapshot, write.FromWebhook); err == nil {
+		a.log.DebugContext(ctx, "created new names ahead of external-dns", "records", len(entries))
+	}
+	return err
 }
 
 var errZonesChanged = errors.New("a new name belongs into a new zone; external-dns makes the changes in its next synchronization")

@@ -70,7 +70,8 @@ type adjusted struct {
 	began     time.Time
 	requested []deletion.Key // the keys of the endpoints in the response
 	refused   []refusal
-	special   []policy.Decision // see adjusting
+	special   []policy.Decision    // see adjusting
+	goneAt    map[string]time.Time // see deletion.Input
 }
 
 // heldNames returns deletion.Input.HeldByEdit and Undecided.
@@ -140,6 +141,7 @@ func (r *retainer) appendKept(to []*endpoint.Endpoint, view, object string, rrse
 func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained, _ error) {
 	in := r.deletionInput(a.snapshot)
 	in.HeldByEdit, in.Undecided = a.heldNames()
+	in.GoneAt = a.goneAt
 	candidates, err := r.deletions.Unrequested(in, a.requested, a.began)
 	if err != nil {
 		return retained{}, err

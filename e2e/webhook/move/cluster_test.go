@@ -83,10 +83,7 @@ spec:
 func (c *cluster) replace(t *testing.T, objects ...*unstructured.Unstructured) {
 	t.Helper()
 	for _, old := range c.objects {
-		isSame := func(u *unstructured.Unstructured) bool {
-			return u.GetName() == old.GetName() && u.GetKind() == old.GetKind() && u.GetNamespace() == old.GetNamespace()
-		}
-		if !slices.ContainsFunc(objects, isSame) {
+		if !slices.ContainsFunc(objects, isSameObject(old)) {
 			manifest := must(old.MarshalJSON())(t)
 			check(t, c.Delete(t.Context(), string(manifest)))
 		}
@@ -99,4 +96,16 @@ func (c *cluster) replace(t *testing.T, objects ...*unstructured.Unstructured) {
 		}
 	}
 	c.objects = objects
+}
+
+// put creates or replaces one object.
+func (c *cluster) put(t *testing.T, u *unstructured.Unstructured) {
+	t.Helper()
+	c.replace(t, append(slices.DeleteFunc(slices.Clone(c.objects), isSameObject(u)), u)...)
+}
+
+func isSameObject(a *unstructured.Unstructured) func(*unstructured.Unstructured) bool {
+	return func(b *unstructured.Unstructured) bool {
+		return a.GetName() == b.GetName() && a.GetKind() == b.GetKind() && a.GetNamespace() == b.GetNamespace()
+	}
 }

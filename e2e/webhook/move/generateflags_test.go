@@ -56,7 +56,12 @@ func (g *generator) hasFlag(text string) bool {
 
 func generate(seed uint64) *scenario {
 	providers := []string{"aws", "rfc2136", "coredns", "azure", "aws", "google", "cloudflare"}
-	provider := providers[seed%uint64(len(providers))]
+	g := newGenerator(seed, providers[seed%uint64(len(providers))])
+	g.addAll()
+	return g.scenario
+}
+
+func newGenerator(seed uint64, provider string) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), scenario: &scenario{provider: provider}}
 	g.release = pick(g, newerRelease, newerRelease, olderRelease)
 	g.layout = pick(g, oneInstance, oneInstance, byVisibility, byObjects, byDomain)
@@ -64,13 +69,15 @@ func generate(seed uint64) *scenario {
 		g.release = newerRelease
 		g.layout = pick(g, oneInstance, oneInstance, byObjects, byDomain)
 	}
+	return g
+}
 
+func (g *generator) addAll() {
 	g.addZones()
 	g.addCommonFlags()
 	g.addInstances()
 	g.addExisting()
 	g.addObjects()
-	return g.scenario
 }
 
 func (g *generator) addZones() {

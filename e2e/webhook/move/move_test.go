@@ -18,9 +18,11 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+const defaultSeeds = 7
+
 var (
 	firstSeed = flag.Uint64("first", 1, "seed of the first scenario")
-	seeds     = flag.Uint64("seeds", 7, "number of scenarios; seven include all providers")
+	seeds     = flag.Uint64("seeds", defaultSeeds, "number of scenarios; seven include all providers")
 	clusters  = flag.Int("clusters", 1, "number of scenarios that run at a time, each with an API server")
 	program   = flag.String("program", "", "path of the webhook's program; default: it is built from this checkout")
 )
@@ -43,12 +45,26 @@ const (
 const maxRounds = 4
 
 func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
+	var compared atomic.Uint64
+	runScenarios(t, generate, func(c *comparison) {
+		c.compare()
+		compared.Add(uint64(c.changes))
+	})
+	if compared.Load() == 0 {
+		t.Error("no record has changed in any scenario")
+	}
+	t.Logf("%d changes of records were compared", compared.Load())
+}
+
+// runScenarios runs a test with the scenario of each seed.
+func runScenarios(t *testing.T, generate func(seed uint64) *scenario, test func(*comparison)) {
+	t.Helper()
 	webhook := *program
 	if webhook == "" {
 		webhook = stack.WebhookProgram(t)
 	}
 
-	var started, compared atomic.Uint64
+	var started atomic.Uint64
 	var workers sync.WaitGroup
 	for range *clusters {
 		api := startCluster(t)
@@ -59,19 +75,11 @@ func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 					return
 				}
 				seed := *firstSeed + index
-				t.Run(fmt.Sprint(seed), func(t *testing.T) {
-					c := &comparison{t: t, scenario: generate(seed), cluster: api, program: webhook}
-					c.compare()
-					compared.Add(uint64(c.changes))
-				})
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { test(&comparison{t: t, scenario: generate(seed), cluster: api, program: webhook}) })
 			}
 		})
 	}
 	workers.Wait()
-	if compared.Load() == 0 {
-		t.Error("no record has changed in any scenario")
-	}
-	t.Logf("%d changes of records were compared", compared.Load())
 }
 
 // comparison is one run of a scenario.

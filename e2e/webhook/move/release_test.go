@@ -163,15 +163,13 @@ func (r *release) startProvider() {
 	}
 }
 
-func (r *release) startWebhook() {
+func (r *release) startWebhook() { r.startWebhookWith(stack.WebhookConfig{}) }
+
+// startWebhookWith starts the webhook with a port and further variables.
+func (r *release) startWebhookWith(config stack.WebhookConfig) {
 	_, env := r.container("webhook")
-	config := stack.WebhookConfig{
-		Program:    r.program,
-		Kubeconfig: r.cluster.Kubeconfig,
-		Args:       []string{"--config=" + r.configFile, "--max-wait=0s"},
-		Env:        env,
-		Patient:    true, // so that package stack adds no --max-wait of its own
-	}
+	config.Program, config.Kubeconfig, config.Env = r.program, r.cluster.Kubeconfig, append(env, config.Env...)
+	config.Args, config.Patient = []string{"--config=" + r.configFile, "--max-wait=0s"}, true // package stack adds no --max-wait then
 	r.webhook = must(quietStack(r.t).Webhook(r.t.Context(), config))(r.t)
 	r.webhookLog = r.webhook.Log
 }

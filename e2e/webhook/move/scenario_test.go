@@ -30,6 +30,9 @@ type scenario struct {
 	existing  []fields   // endpoints of records that people, other clusters and earlier releases have created
 	history   [][]object // the objects at several times before the move
 	future    [][]object // the objects at several times after the move
+
+	patched             []string // a flag that the release's external-dns gets, but the chart's values lack
+	isPatchedByVariable bool
 }
 
 // zone is a zone at a DNS service. For BIND and etcd, public and private zones are on different servers.
@@ -59,6 +62,9 @@ func (s *scenario) String() string {
 	fmt.Fprintf(&b, "%s %s with zones %v\n", s.provider, s.release, s.zones)
 	for _, in := range s.instances {
 		fmt.Fprintln(&b, "instance:", in)
+	}
+	if s.patched != nil {
+		fmt.Fprintln(&b, "patched:", s.patched, "by a variable:", s.isPatchedByVariable)
 	}
 	for _, e := range s.existing {
 		fmt.Fprintln(&b, "existing:", e["dnsName"], e["recordType"], e["targets"])

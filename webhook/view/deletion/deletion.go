@@ -71,6 +71,8 @@ type Input struct {
 	HeldByEdit map[Key]bool
 	// Undecided has the names that are paused, or held for lack of information, with keys like HeldByEdit.
 	Undecided map[Key]bool
+	// GoneAt has the time at which a name has lost its last object, if the synchronization for that may have been postponed.
+	GoneAt map[string]time.Time
 }
 
 // Pending returns the verdicts about the records that were not requested in the last review.

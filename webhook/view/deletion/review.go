@@ -106,6 +106,9 @@ func (r *review) resumeProgress(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
 	hasSameCause := before.finding.Cause == candidate.finding.Cause && !candidate.isNewlyExcluded(&before)
 	candidate.progress = progress{since: r.Now}
+	if at := r.GoneAt[candidate.Name]; at.After(before.since) {
+		candidate.since = at
+	}
 	if waitedForNewZone := before.newZone != ""; wasPending && hasSameCause && !waitedForNewZone {
 		candidate.progress = before.progress
 	}

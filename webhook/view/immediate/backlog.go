@@ -98,6 +98,17 @@ func (b Backlog) NoteLate(hosts []string, objects claim.Facts) (arePublished boo
 	return arePublished
 }
 
+// GoneAt returns when the hosts without an object have lost it.
+func (b Backlog) GoneAt() map[string]time.Time {
+	times := map[string]time.Time{}
+	for host, a := range b.hosts {
+		if a.object == nil {
+			times[host] = a.at
+		}
+	}
+	return times
+}
+
 // End is called when the decisions of the Adjust are stored. They replace those of the Shortcut. A host is kept until the next Adjust,
 // because the synchronization is not complete yet.
 func (b Backlog) End() {

@@ -88,7 +88,7 @@ func (e *examination) examine(ctx context.Context, hosts []string) {
 		case !isAlone || !e.knowsRecordsOf(host, e.snapshot):
 		case c == nil:
 			if e.mayDeleteLater(host) {
-				e.ahead[host] = &ahead{}
+				e.ahead[host] = &ahead{at: time.Now()}
 			}
 		case !isPredictable(c, host):
 		case e.Rules.FilteredBy(c, host) != "" || c.Awaits(host) && !c.LacksAddress(host):
@@ -137,7 +137,7 @@ func (e *examination) hasRecords(v *zones.View, name string) bool {
 	return false
 }
 
-// mayDeleteLater reports whether the next synchronization would only begin the delay for a host that no object requests any more.
+// mayDeleteLater reports whether the next synchronization comes before the end of the delay for a host that has lost its object.
 func (e *examination) mayDeleteLater(host string) bool {
 	isDeletedAtOnce := func(v *zones.View) bool { return (v.Local || e.DeleteAfter < MaxPostponement) && e.hasRecords(v, host) }
 	return isPlainHost(host) && !slices.ContainsFunc(e.Zones.Views.All, isDeletedAtOnce)
