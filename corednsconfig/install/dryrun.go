@@ -57,12 +57,14 @@ func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRend
 	}
 }
 
-// versionToWrite returns the object, and the error of its dry run. A forbidden role is tried again without its optional permissions,
-// and returned in that form.
+// versionToWrite returns the object, and the error of its dry run. A forbidden role is tried again with fewer optional permissions, and
+// returned in that form.
 func (r *helmRelease) versionToWrite(ctx context.Context, u *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	err := r.dryRunError(ctx, u)
-	if reduced := withoutEvents(u); apierrors.IsForbidden(err) && reduced != nil {
-		return reduced, r.dryRunError(ctx, reduced)
+	for _, optional := range []string{"pods", "events"} { // the account in a cluster that has joined an earlier release lacks these
+		if reduced := withoutOptional(u, optional); apierrors.IsForbidden(err) && len(rulesOf(reduced)) < len(rulesOf(u)) {
+			u, err = reduced, r.dryRunError(ctx, reduced)
+		}
 	}
 	return u, err
 }
@@ -98,37 +100,42 @@ func isEscalation(err error) bool {
 	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "attempting to grant RBAC permissions not currently held")
 }
 
-// withoutEvents returns a role without the optional permission to create Events, or nil if it has none.
-func withoutEvents(u *unstructured.Unstructured) *unstructured.Unstructured {
-	rules, _, _ := unstructured.NestedSlice(u.Object, "rules")
-	needed := slices.DeleteFunc(slices.Clone(rules), func(rule any) bool {
-		fields, _ := rule.(map[string]any)
-		resources, _, _ := unstructured.NestedStringSlice(fields, "resources")
-		return slices.Equal(resources, []string{"events"})
-	})
-	if len(needed) == len(rules) {
-		return nil
+func rulesOf(role *unstructured.Unstructured) []any {
+	rules, _ := role.Object["rules"].([]any)
+	return rules
+}
+
+// withoutOptional returns a role without its rules for only one resource, unless they are for a watch: the webhook works without Events,
+// and without reading its pod. Any other object is returned as it is.
+func withoutOptional(u *unstructured.Unstructured, resource string) *unstructured.Unstructured {
+	if rulesOf(u) == nil {
+		return u
 	}
 	reduced := u.DeepCopy()
-	if unstructured.SetNestedSlice(reduced.Object, needed, "rules") != nil {
-		return nil
-	}
+	reduced.Object["rules"] = slices.DeleteFunc(rulesOf(reduced), func(rule any) bool {
+		fields, _ := rule.(map[string]any)
+		resources, _, _ := unstructured.NestedStringSlice(fields, "resources")
+		verbs, _, _ := unstructured.NestedStringSlice(fields, "verbs")
+		return slices.Equal(resources, []string{resource}) && !slices.Contains(verbs, "watch")
+	})
 	return reduced
 }
 
 // canGrantMore reports whether a role was written without optional permissions that can be granted now.
 func (r *helmRelease) canGrantMore(ctx context.Context, written *unstructured.Unstructured) bool {
-	if wasReduced := slices.Contains(r.eventRoles, nameOf(written)) && !grantsEvents(written); !wasReduced {
+	if wasReduced := len(rulesOf(written)) < r.ruleCounts[nameOf(written)]; !wasReduced {
 		return false
 	}
 	specified, err := r.opts.Chart.Render(ctx, r.wish)
 	return err == nil && slices.ContainsFunc(specified, func(u *unstructured.Unstructured) bool {
-		return nameOf(u) == nameOf(written) && grantsEvents(u) && r.dryRunError(ctx, u) == nil
+		if nameOf(u) != nameOf(written) {
+			return false
+		}
+		possible, err := r.versionToWrite(ctx, u)
+		return err == nil && len(rulesOf(possible)) > len(rulesOf(written))
 	})
 }
 
 func nameOf(u *unstructured.Unstructured) string {
 	return u.GetKind() + "/" + u.GetNamespace() + "/" + u.GetName()
 }
-
-func grantsEvents(role *unstructured.Unstructured) bool { return withoutEvents(role) != nil }

@@ -46,7 +46,7 @@ type helmRelease struct {
 	kube     kubernetes.Interface
 	dynamic  dynamic.Interface
 
-	eventRoles   []string                  // the specified roles that can create Events, as from nameOf
+	ruleCounts   map[string]int            // of the specified roles, by nameOf
 	hasNamespace bool                      // set by Namespace
 	last         *release.Release          // the last revision, set by Find
 	facts        *quickcheck.Facts         // what this step has read
@@ -58,7 +58,7 @@ type helmRelease struct {
 func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (_ *helmRelease, err error) {
 	r := &helmRelease{Engine: e, wish: w, facts: quickcheck.New(e.opts.Call)}
 	if w.wantsRelease() {
-		if r.eventRoles, err = e.validate(ctx, w); err != nil {
+		if r.ruleCounts, err = e.validate(ctx, w); err != nil {
 			return nil, err
 		}
 	}
@@ -89,25 +89,25 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (_ *helmRelease
 	return r, err
 }
 
-// validate renders each specification once, and returns its roles that can create Events.
-func (e *Engine) validate(ctx context.Context, w Wish) ([]string, error) {
+// validate renders each specification once, and returns the number of rules in each of its roles.
+func (e *Engine) validate(ctx context.Context, w Wish) (map[string]int, error) {
 	digest := e.Digest(w)
 	cached, _ := e.valid.Get(digest)
-	eventRoles, isValid := cached.([]string)
-	if isValid {
-		return eventRoles, nil
+	if ruleCounts, isValid := cached.(map[string]int); isValid {
+		return ruleCounts, nil
 	}
 	resources, err := e.opts.Chart.Render(ctx, w)
 	if err != nil {
 		return nil, err
 	}
+	ruleCounts := map[string]int{}
 	for _, u := range resources {
-		if grantsEvents(u) {
-			eventRoles = append(eventRoles, nameOf(u))
+		if rules := rulesOf(u); rules != nil {
+			ruleCounts[nameOf(u)] = len(rules)
 		}
 	}
-	e.valid.Add(digest, eventRoles)
-	return eventRoles, nil
+	e.valid.Add(digest, ruleCounts)
+	return ruleCounts, nil
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

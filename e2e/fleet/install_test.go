@@ -70,6 +70,7 @@ type installFixture struct {
 	spoke         install.Cluster
 	clockOffset   time.Duration // of the engine's clock
 	withoutEvents bool          // omit the permission for Events, which older versions did not request
+	withoutPods   bool          // omit the permission to get pods, for the same reason
 }
 
 func newInstallFixture(t *testing.T) *installFixture {
@@ -135,6 +136,9 @@ func (f *installFixture) grant(w install.Wish) {
 
 	var clusterRules []rbacv1.PolicyRule
 	for _, r := range rights {
+		if f.withoutPods {
+			r.Rules = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Equal(rule.Resources, []string{"pods"}) })
+		}
 		if r.Namespace == "" {
 			clusterRules = r.Rules
 		} else {
@@ -472,6 +476,28 @@ func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
 	}
 	f.markReady(w.Namespace)
 	f.step(w, install.Installed, install.DoNothing)
+}
+
+func TestAClusterThatHasJoinedWithoutThePermissionForPodsIsInstalled(t *testing.T) {
+	f := newInstallFixture(t)
+	w := desiredInstall(t, "west")
+	expectRules := func(want int) {
+		t.Helper()
+		role, err := f.admin.RbacV1().Roles(w.Namespace).Get(t.Context(), "external-dns-webhook-events", metav1.GetOptions{})
+		if err != nil || len(role.Rules) != want || role.Rules[0].Resources[0] != "events" {
+			t.Fatalf("want %d rules: %v: %+v", want, err, role)
+		}
+	}
+
+	f.withoutPods = true
+	f.mustInstall(w)
+	expectRules(1)
+	f.step(w, install.Installed, install.DoNothing)
+
+	f.withoutPods = false
+	f.grant(w)
+	f.step(w, install.Installing, install.Repair)
+	expectRules(2)
 }
 
 // The installer holds only the reduced permissions, because docs/landscape/external-dns.md tells users to generate them again.

@@ -24,7 +24,7 @@ type Options struct {
 	DryRun      bool             `yaml:"dryRun" negatable:"" group:"Safety" help:"Work everything out and log it, but write nothing. external-dns does not pass its own --dry-run on to webhooks."`
 	Heartbeat   *bool            `yaml:"heartbeat" negatable:"" group:"Safety" help:"Write a TXT record to each zone in which the cluster has names, twice an hour. It shows other clusters that this one runs, so that takeover and a cluster with a copied owner ID do not delete its names. Default: true with the registry txt, an owner ID and kubernetes.enabled."`
 	Rails       Rails            `yaml:"rails" embed:"" group:"Safety"`
-	Failover    bool             `yaml:"failover" default:"true" negatable:"" group:"Failover" help:"Move names to the new address of a site or an object as soon as it is known, without waiting for external-dns's next synchronization."`
+	Failover    bool             `yaml:"failover" default:"true" negatable:"" group:"Failover" help:"Publish new names, and the new address of a site or an object, as soon as they are known, without waiting for external-dns's next synchronization."`
 	ExternalDNS ownership.Config `yaml:"externalDNS" embed:"" prefix:"external-dns-" group:"Failover"`
 	Server      Server           `yaml:"server" embed:"" group:"Serving"`
 	Kubernetes  Kubernetes       `yaml:"kubernetes" embed:"" group:"Kubernetes"`

@@ -65,13 +65,16 @@ func (g *generator) insertNewName() {
 		kinds, g.Installation.Sources = []string{"ingress"}, append(g.Installation.Sources, "ingress")
 	}
 	g.hosts = []string{"new." + pick(g, parentZone, childZone)}
+	if f := g.Installation.DomainFilter; f != nil && f.Include != nil {
+		g.hosts = []string{"new." + childZone}
+	}
 	o := &object{
 		Name: "o" + strconv.Itoa(g.count), Kind: pick(g, kinds...), Namespace: pick(g, "a", "a", "b"), Hosts: g.hosts,
 		Labels: map[string]string{}, Annotations: map[string]string{},
 	}
 	g.drawFieldsOfKind(o)
 	at := g.IntN(len(g.Steps) + 1)
-	if g.chance(85) { // otherwise, most names would meet a fault, a filter or a rule that drops them
+	if g.chance(90) { // otherwise, most names would meet a fault, a filter or a rule that drops them
 		o.Namespace, o.NodePort, o.Templated, at = "a", false, false, 0
 		if isRoute(o.Kind) {
 			o.Gateways, o.Listener = []string{"outer"}, ""
@@ -82,8 +85,14 @@ func (g *generator) insertNewName() {
 			o.Class = "nginx"
 		}
 		g.Config.NoFailover = g.Config.NoFailover && g.chance(50)
-		rules := &g.Config.Views[0].Rules
-		*rules = slices.Insert(*rules, 0, policy.Rule{Match: policy.Match{Hosts: g.hosts}, Action: policy.Keep})
+		for i := range g.Config.Views {
+			if v := &g.Config.Views[i]; i == 0 || g.chance(60) {
+				v.Rules = slices.Insert(v.Rules, 0, policy.Rule{Match: policy.Match{Hosts: g.hosts}, Action: policy.Keep})
+			}
+		}
+		if addresses := g.Config.Views[0].Addresses; len(addresses) == 1 && addresses[0] == "private" && o.Addresses != nil {
+			o.Addresses = []string{"10.1.0.249"}
+		}
 	}
 	steps := []step{{Put: o, Wait: time.Duration(pick(g, 0, 1, 6, 12, 25)) * time.Second}}
 	switch next := (step{Wait: time.Duration(pick(g, 0, 6, 25)) * time.Second}); g.IntN(4) {

@@ -46,7 +46,7 @@ const maxRounds = 4
 
 func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 	var compared atomic.Uint64
-	runScenarios(t, generate, func(c *comparison) {
+	runScenarios(t, *seeds, generate, func(c *comparison) {
 		c.compare()
 		compared.Add(uint64(c.changes))
 	})
@@ -56,8 +56,8 @@ func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 	t.Logf("%d changes of records were compared", compared.Load())
 }
 
-// runScenarios runs a test with the scenario of each seed.
-func runScenarios(t *testing.T, generate func(seed uint64) *scenario, test func(*comparison)) {
+// runScenarios runs a test with the scenarios of a number of seeds.
+func runScenarios(t *testing.T, count uint64, generate func(seed uint64) *scenario, test func(*comparison)) {
 	t.Helper()
 	webhook := *program
 	if webhook == "" {
@@ -71,7 +71,7 @@ func runScenarios(t *testing.T, generate func(seed uint64) *scenario, test func(
 		workers.Go(func() {
 			for {
 				index := started.Add(1) - 1 // of the next scenario that no worker has taken
-				if index >= *seeds {
+				if index >= count {
 					return
 				}
 				seed := *firstSeed + index

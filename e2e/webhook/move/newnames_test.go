@@ -21,7 +21,8 @@ const nothingElseAppears property = "nothing else appears"
 
 func TestNoNameAppearsThatExternalDNSWouldOmit(t *testing.T) {
 	var early atomic.Int64
-	runScenarios(t, generateNewNames, func(c *comparison) { early.Add(int64(c.watchNewNames())) })
+	const timeFactor = 2 // each scenario waits for many ticks of external-dns
+	runScenarios(t, (*seeds+1)/timeFactor, generateNewNames, func(c *comparison) { early.Add(int64(c.watchNewNames())) })
 	if t.Logf("%d records were created without external-dns", early.Load()); early.Load() == 0 && *seeds >= defaultSeeds {
 		t.Error("no scenario has reached the shortcut")
 	}
@@ -76,6 +77,7 @@ func (c *comparison) watchNewNames() (early int) {
 	r.render(withoutDelays + ",config.rails.maxDeleteShare=1")
 	r.takeOver(changesNothing, stepForward)
 	externalDNS := r.startPod()
+	r.awaitIdle(externalDNS, func() {})
 	c.instances[0].flags = append(c.instances[0].flags, c.patched...)
 
 	for _, objects := range c.future {
@@ -83,9 +85,7 @@ func (c *comparison) watchNewNames() (early int) {
 		var appeared []record
 		watch := func() { appeared = append(appeared, onlyIn(recordsOf(c.ours), slices.Concat(allowed, appeared))...) }
 
-		r.awaitIdle(externalDNS, watch)
 		check(c.t, externalDNS.Freeze())
-		before := len(appeared)
 		for _, o := range objects {
 			c.cluster.put(c.t, o.manifest())
 			watch()
@@ -93,7 +93,7 @@ func (c *comparison) watchNewNames() (early int) {
 		c.apply(objects)
 		time.Sleep(200 * time.Millisecond)
 		watch()
-		early += len(appeared) - before
+		early += len(appeared)
 		check(c.t, externalDNS.Signal(syscall.SIGCONT))
 		r.awaitIdle(externalDNS, watch)
 
@@ -122,7 +122,8 @@ func (r *release) startPod() *stack.ExternalDNS {
 	port, metricsPort, err := stack.FreePorts()
 	check(r.t, err)
 	args, env := r.container("external-dns")
-	args = append(args, fmt.Sprintf("--webhook-provider-url=http://127.0.0.1:%d/labels", port))
+	args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--interval=") }) // some sources get a minute
+	args = append(args, "--interval=1ms", fmt.Sprintf("--webhook-provider-url=http://127.0.0.1:%d/labels", port))
 	described := corev1.Container{Name: "external-dns", Image: r.pod.Containers[0].Image}
 	for _, flag := range r.patched {
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
