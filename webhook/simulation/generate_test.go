@@ -50,8 +50,8 @@ func generate(seed uint64) *history {
 	return g.history
 }
 
-// insertNewName inserts a step that adds an object with a host of its own, which the webhook may publish without external-dns. Now and then,
-// the next step changes or deletes that object.
+// insertNewName inserts a step that adds an object with a host of its own, which the webhook may publish without external-dns.
+// Now and then, the next step changes or deletes that object.
 func (g *generator) insertNewName() {
 	first := g.Rand
 	defer func() { g.Rand = first }()

@@ -149,7 +149,8 @@ func TestANameThatExternalDNSOmitsIsDeletedAndTurnsTheShortcutOff(t *testing.T) 
 func TestAnOrdinaryRaceKeepsTheNameAndTheShortcut(t *testing.T) {
 	for name, race := range map[string]deed{
 		"external-dns is two seconds late": inOrder(waiting(2*time.Second), ending(externalDNSLags, "")),
-		"external-dns restarts":            inOrder((*stage).pauseExternalDNS, ending(externalDNSLags, ""), waiting(time.Minute), (*stage).startExternalDNS),
+		"external-dns restarts": inOrder(
+			(*stage).pauseExternalDNS, ending(externalDNSLags, ""), waiting(time.Minute), (*stage).startExternalDNS),
 	} {
 		t.Run(name, func(t *testing.T) {
 			onSettledStage(t, withoutRules(), func(s *stage) {

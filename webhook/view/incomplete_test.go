@@ -37,7 +37,7 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 	}
 }
 
-// An object changes its address twice while the internal view is down. FollowObjects must still publish the last address in the public view.
+// An object changes its address twice while the internal view is down. The public view must still get the last address.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		site := withReaddressingSetup(t, twoViews())

@@ -169,7 +169,7 @@ func (b *outdated) List(context.Context, string) ([]backend.RRset, error) { retu
 func (*outdated) Refresh(context.Context, string, []backend.Key) error    { return nil }
 func (*outdated) UsesCache() bool                                         { return true }
 
-// An Ingress gets a new address, which FollowObjects writes without external-dns. That must fail if another cluster has taken over the name,
+// An Ingress gets a new address, which is written without external-dns. That must fail if another cluster has taken over the name,
 // even though the cached listing still shows our ownership record.
 func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 	for isTakenOver, want := range map[bool]string{false: "10.1.0.2", true: "10.1.0.1"} {

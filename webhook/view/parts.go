@@ -125,9 +125,12 @@ func (p *Provider) connectBackground() {
 		Followers:      func() *immediate.Followers { return p.results.current().followers },
 		SynchronizedAt: func() time.Time { return p.synchronization.CompleteListing(time.Now()) },
 		IsRequested:    func(v *zones.View, k backend.Key) bool { return p.deletions.IsRequested(deletion.KeyOf(v, k)) },
+		Manages: func(host, recordType string) bool {
+			return c.Prediction == nil || c.Prediction().Manages == nil || c.Prediction().Manages(host, recordType)
+		},
 		NewNames: immediate.NewNames{
 			WhyUnready: p.whyNoNewNames, AreCurrent: c.AreCurrent, Creations: p.applier.creationsOf, Create: p.applier.create,
-			Manages: func(host, recordType string) bool { return c.Prediction().Manages(host, recordType) }, DeleteAfter: c.DeleteAfter,
+			DeleteAfter: c.DeleteAfter,
 		},
 	}
 	p.sharedNames = &clusters.SharedNames{

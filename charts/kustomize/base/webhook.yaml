@@ -392,7 +392,7 @@ rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [spokedns-webhook], verbs: [get, update]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [spokedns-webhook-owners], verbs: [get, create, patch]}
 ---
-# Events on its own pod.
+# Events on its own pod, and the flags of the external-dns in it. The name of the pod is not known in advance.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -405,6 +405,7 @@ metadata:
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
+  - {apiGroups: [""], resources: [pods], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -60,7 +60,8 @@ func (g *generator) annotatedObject() object {
 		name, value, _ := strings.Cut(setting, "=")
 		o.settings[name] = value
 	}
-	if o.kind != "DNSEndpoint" && g.chance(15) { // external-dns may not read this prefix
+	isCustom := g.prefix != olderPrefix && g.prefix != newerPrefix // otherwise the release may read both, unlike the old instance
+	if o.kind != "DNSEndpoint" && (isCustom || g.hasFlag("--enable-legacy-annotation-prefix")) && g.chance(30) {
 		o.prefix = pick(g, olderPrefix, newerPrefix)
 	}
 	return o
@@ -102,7 +103,10 @@ func (c *comparison) watchNewNames() (early int) {
 		}
 		want := recordsOf(c.theirs)
 		isWanted := func(r record) bool {
-			return slices.ContainsFunc(slices.Concat(allowed, want), func(w record) bool { w.details = r.details; return w == r })
+			return slices.ContainsFunc(slices.Concat(allowed, want), func(w record) bool {
+				// A new address of an existing record does not wait for a filter that the webhook does not know (docs/reference/rules.md).
+				return w.zone == r.zone && w.name == r.name && w.typ == r.typ && (w.value == r.value || c.patched != nil)
+			})
 		}
 		if wrong := slices.DeleteFunc(appeared, isWanted); len(wrong) > 0 {
 			c.fail(nothingElseAppears, "%v", wrong)

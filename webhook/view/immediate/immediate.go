@@ -40,6 +40,8 @@ type Provider struct {
 	SynchronizedAt func() time.Time
 	// IsRequested reports whether external-dns has requested a record in its last synchronization.
 	IsRequested func(*zones.View, backend.Key) bool
+	// Manages is false if the flags of external-dns are known, and exclude a record.
+	Manages func(host, recordType string) bool
 
 	NewNames
 }

@@ -18,8 +18,6 @@ import (
 type NewNames struct {
 	// WhyUnready returns why no name can be created now, or "".
 	WhyUnready func() string
-	// Manages reports whether external-dns would write a record.
-	Manages func(host, recordType string) bool
 	// AreCurrent reports whether the other objects on which some objects depend have been read up to now.
 	AreCurrent func(context.Context, []*claim.Claim) bool
 	// Creations returns the changes with which external-dns would create a result of the rules. Those that it could not make are Refused.

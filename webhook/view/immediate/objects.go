@@ -64,7 +64,7 @@ func (u *Updater) readdress(ctx context.Context, p *Provider, changes claim.Chan
 				_, isInUse := snapshot.Zoning.ZoneOf(v, n.Host)
 				isResult := func(f decided) bool { return slices.Equal(f.valuesOf(n)(r.Key), r.Values) }
 				isRequested := p.IsRequested(v, r.Key) || u.Shortcut.createdFor(host) != nil
-				return isInUse && slices.ContainsFunc(former, isResult) && isRequested && !v.HasAdjuster()
+				return isInUse && slices.ContainsFunc(former, isResult) && isRequested && p.Manages(host, r.Type) && !v.HasAdjuster()
 			})
 		}
 	}
