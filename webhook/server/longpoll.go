@@ -36,6 +36,8 @@ const (
 	// of external-dns. It begins anyway if the changes are not examined within examinationTime.
 	postponementDivisor, minPostponement = 3, time.Second
 	examinationTime                      = 100 * time.Millisecond
+	// If nothing else changes for a hundredth of the idle wait, the response is prepared, so that an urgent synchronization is as fast as ever.
+	calmDivisor = 100
 )
 
 // longPoll delays the response to external-dns's request for the records, with which a synchronization begins, until there is something to
@@ -230,10 +232,15 @@ func (w *waiting) awaitChange(ctx context.Context, giveUp func(time.Duration) bo
 
 	_, listingTime := w.p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
 	records := w.p.LastLabelled()
-	if w.postponed == nil { // otherwise further changes are likely
+	isPrepared := w.postponed == nil // otherwise further changes are likely
+	if isPrepared {
 		w.prepareResponse(records)
 	}
 	for mayHaveWritten := false; ; {
+		untilCheck := max(zoneCheckInterval, pollCostFactor*listingTime)
+		if !isPrepared {
+			untilCheck = w.waitBySize(w.p) / calmDivisor
+		}
 		select {
 		case <-ctx.Done():
 			return false
@@ -241,7 +248,7 @@ func (w *waiting) awaitChange(ctx context.Context, giveUp func(time.Duration) bo
 			return true
 		case <-w.changes.Next:
 			before, changedAt := w.changes, time.Now()
-			if w.changes, mayHaveWritten = w.longPoll.changes(), true; w.postpone(ctx) {
+			if w.changes, mayHaveWritten, isPrepared = w.longPoll.changes(), true, false; w.postpone(ctx) {
 				continue
 			}
 			if !onlyUnreported(before, w.changes) {
@@ -249,7 +256,7 @@ func (w *waiting) awaitChange(ctx context.Context, giveUp func(time.Duration) bo
 				time.Sleep(informerLag - readTime - time.Since(changedAt)) // lets external-dns receive the change before it reads its sources
 			}
 			return true
-		case <-time.After(max(zoneCheckInterval, pollCostFactor*listingTime)):
+		case <-time.After(untilCheck):
 		}
 
 		var changedOrFailed bool
@@ -258,7 +265,10 @@ func (w *waiting) awaitChange(ctx context.Context, giveUp func(time.Duration) bo
 		if zoneChanged || w.provider() != w.p || !w.p.Quiet(w.changes.Version) && !w.postpone(ctx) {
 			return true
 		}
-		if mayHaveWritten = false; giveUp(listingTime) {
+		if !isPrepared {
+			w.prepareResponse(w.p.LastLabelled())
+		}
+		if mayHaveWritten, isPrepared = false, true; giveUp(listingTime) {
 			return false
 		}
 	}

@@ -90,11 +90,13 @@ func (b *bench) startCoreDNS(ctx context.Context, name, text string, port int) (
 
 // propagation changes a name ten times for each repeat. Queries to both servers keep their caches filled.
 func (b *bench) propagation(ctx context.Context, ours *etcd.Backend, hubAddr, spokeAddr string) (samples, error) {
-	const queriesPerSecond = 10_000
+	// Each name is queried twice within its TTL. More queries, or a burst of them, overflow the socket of the central DNS on two cores, and
+	// a cluster's CoreDNS repeats a lost query only after two seconds.
+	const queriesPerSecond, maxBurst = 2_000, 8
 	background, stop := context.WithCancel(ctx)
 	defer stop()
 	for _, addr := range []string{hubAddr, spokeAddr} {
-		go func() { _, _, _ = query(background, addr, queriesPerSecond, time.Hour) }() // only the load matters
+		go func() { _, _, _ = query(background, addr, queriesPerSecond, maxBurst, time.Hour) }() // only the load matters
 	}
 
 	const changes = 10

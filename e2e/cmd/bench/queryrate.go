@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -44,7 +45,7 @@ func (b *bench) queryRate(ctx context.Context, central *stack.CoreDNS) (row, err
 func (b *bench) highestRate(ctx context.Context, server *stack.CoreDNS) (int, error) {
 	for _, rate := range []int{40_000, 30_000, 20_000, 15_000, 12_000, 10_000, 8000, 6000, 4000, 2000, 1000} {
 		before, beforeErr := droppedAt(server.Addr)
-		sent, answered, err := query(ctx, server.Addr, rate, 5*time.Second)
+		sent, answered, err := query(ctx, server.Addr, rate, math.MaxInt32, 5*time.Second)
 		after, afterErr := droppedAt(server.Addr)
 		if err := errors.Join(beforeErr, err, afterErr, ctx.Err()); err != nil {
 			return rate, err
@@ -72,8 +73,9 @@ func droppedAt(addr string) (dropped uint64, err error) {
 	return dropped, err
 }
 
-// query sends this number of queries a second to a DNS server, for one name after the other, and counts the answers.
-func query(ctx context.Context, addr string, perSecond int, duration time.Duration) (sent, answered int64, err error) {
+// query sends this number of queries a second to a DNS server, for one name after the other, and counts the answers. A connection
+// that is behind sends at most maxBurst of the missing queries.
+func query(ctx context.Context, addr string, perSecond, maxBurst int, duration time.Duration) (sent, answered int64, err error) {
 	const (
 		connections = 4
 		names       = 1000
@@ -97,7 +99,7 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 		for ctx.Err() == nil && time.Since(start) < duration {
 			// The number of queries that this connection should have sent by now.
 			due := int(time.Since(start).Seconds() * float64(perSecond) / connections)
-			for ; n < due; n++ {
+			for n = max(n, due-maxBurst); n < due; n++ {
 				if _, err := conn.Write(queries[n%names]); err != nil {
 					return err
 				}
