@@ -69,6 +69,22 @@ func TestANewNameIsPublishedAtOnceAndThenConfirmed(t *testing.T) {
 	})
 }
 
+func TestANameThatIsPublishedWithoutAnAddressIsCompletedAtOnce(t *testing.T) {
+	h := withoutRules().withView("outside", toHubEvenWithoutAddress())
+	onSettledStage(t, h, func(s *stage) {
+		s.atOnce(step{Put: new(ingress("o2", shop))})
+		s.expectAddresses("without an address", shop)
+		s.atOnce(newShop())
+		for range 30 {
+			s.expectAddresses("with an address", shop, "198.51.100.2")
+			if got := s.network.servers[1].records().at(shop).values(); !slices.Equal(got, []string{"203.0.113.10"}) {
+				s.t.Errorf("the other view has %q", got)
+			}
+			s.wait(time.Second)
+		}
+	})
+}
+
 func TestANewNameFailsOverBeforeItsFirstSynchronization(t *testing.T) {
 	site := tree.Target{WANIP: &tree.WANIP{Namespace: "infra", Name: "site", Families: []string{"ipv4"}}}
 	onSettledStage(t, rewritingTo(site), func(s *stage) {
@@ -142,6 +158,20 @@ func TestANameThatExternalDNSOmitsIsDeletedAndTurnsTheShortcutOff(t *testing.T) 
 		s.expectAddresses("after external-dns has caught up", shop, "198.51.100.2")
 		if s.isShortcutOff() {
 			s.t.Error("the problem stays, although external-dns was only late")
+		}
+	})
+}
+
+func TestAnOmissionOnlyDeletesWhatTheShortcutHasAdded(t *testing.T) {
+	h := withoutRules().withView("outside", toHubEvenWithoutAddress()).withObjects(ingress("o2", shop))
+	onSettledStage(t, h, func(s *stage) {
+		starting(externalDNSLags, "")(s)
+		s.atOnce(newShop())
+		s.expectAddresses("at once", shop, "198.51.100.2")
+		s.wait(20 * time.Second)
+		s.expectAddresses("after the omission", shop)
+		if got := s.network.servers[1].records().at(shop).values(); !slices.Equal(got, []string{"203.0.113.10"}) {
+			s.t.Errorf("the other view has %q", got)
 		}
 	})
 }

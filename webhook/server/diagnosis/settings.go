@@ -78,9 +78,9 @@ func (s *State) checkNewNames(l *lines) {
 	case s.WhyNamesWait != "":
 		l.add(Skipped, check, wait+", because "+s.WhyNamesWait, "")
 	case slow != nil:
-		l.add(Skipped, check, wait+" if one of these views publishes them, which write to another provider: "+strings.Join(slow, ", "), "")
+		l.add(Skipped, check, wait+" if they belong into a view with another provider: "+strings.Join(slow, ", "), "")
 	default:
-		l.add(Passed, check, "those of Ingresses, LoadBalancer Services and HTTPRoutes are published at once", "")
+		l.add(Passed, check, "most are published at once, without waiting for external-dns", "")
 	}
 }
 

@@ -59,9 +59,9 @@ func (b Backlog) Confirm(
 			a.isConfirmed = true
 		case a.noteOmission(readAfter):
 			if s.omitted == nil {
-				s.omitted, s.unwanted = map[string]*claim.Claim{}, map[string]*claim.Claim{}
+				s.omitted, s.unwanted = map[string]*claim.Claim{}, map[string]*ahead{}
 			}
-			s.omitted[host], s.unwanted[host], disproved = a.object, a.object, append(disproved, host)
+			s.omitted[host], s.unwanted[host], disproved = a.object, a, append(disproved, host)
 			delete(s.hosts, host)
 		default:
 			expected = append(expected, endpointsOf(a.object, host)...)

@@ -37,13 +37,13 @@ func (p *Provider) knowsRecordsOf(host string, snapshot *zones.Snapshot) bool {
 	})
 }
 
-// deletionsOf returns the changes that delete the addresses which a host has for an object, with their ownership records.
-func (p *Provider) deletionsOf(host string, object *claim.Claim, snapshot *zones.Snapshot) (all []*write.Entry) {
+// deletionsOf returns the changes that delete the addresses which the Shortcut has created for a host, with their ownership records.
+func (p *Provider) deletionsOf(host string, created *ahead, snapshot *zones.Snapshot) (all []*write.Entry) {
 	const why = "external-dns omits the name, which the webhook had created ahead of it"
 	for _, v := range p.Zones.Views.All {
 		for content, set := range snapshot.RRsets(v, host) {
 			owner := snapshot.OwnerOf(v, set.Key)
-			if !zones.IsAddressOrCNAME(set.Type) || !isOfObject(owner, object) {
+			if !zones.IsAddressOrCNAME(set.Type) || !isOfObject(owner, created.object) || !slices.Contains(created.createdIn, v.Name) {
 				continue
 			}
 			all = append(all, &write.Entry{View: v, Zone: content.Zone, Key: set.Key, Old: set, Unit: host, Removed: true, Why: why})
@@ -94,7 +94,7 @@ func (e *examination) examine(ctx context.Context, hosts []string) {
 				e.ahead[host] = &ahead{object: c}
 			}
 		default:
-			if requesters[host] = c; e.isNew(host) {
+			if requesters[host] = c; slices.ContainsFunc(e.Zones.Views.All, func(v *zones.View) bool { return e.isNewIn(v, host) }) {
 				ofNewNames = append(ofNewNames, c)
 			}
 			return false
@@ -121,11 +121,14 @@ func requesterOf(objects claim.Facts, host string) (requester *claim.Claim, isAl
 	return requester, true
 }
 
-// isNew reports whether a host has no record in any view, and none that external-dns is about to create.
+// isNew reports whether a host is new in all views.
 func (e *examination) isNew(host string) bool {
-	return !slices.ContainsFunc(e.Zones.Views.All, func(v *zones.View) bool {
-		return e.hasRecords(v, host) || e.IsRequested(v, backend.Key{Name: host, Type: endpoint.RecordTypeA})
-	})
+	return !slices.ContainsFunc(e.Zones.Views.All, func(v *zones.View) bool { return !e.isNewIn(v, host) })
+}
+
+// isNewIn reports whether a host has no record in a view, and none that external-dns is about to create.
+func (e *examination) isNewIn(v *zones.View, host string) bool {
+	return !e.hasRecords(v, host) && !e.IsRequested(v, backend.Key{Name: host, Type: endpoint.RecordTypeA})
 }
 
 func (e *examination) hasRecords(v *zones.View, name string) bool {
@@ -165,12 +168,18 @@ func (e *examination) decide(hosts []string, requesters map[string]*claim.Claim)
 
 	for _, host := range hosts {
 		decided := &ahead{object: requesters[host], decisions: decisions[host], rules: e.Rules, targets: e.facts.Targets, at: time.Now()}
-		switch isNew := e.isNew(host); {
-		case slices.ContainsFunc(decisions[host], needsSynchronization):
-		case isNew && !slices.ContainsFunc(wanted[host], e.mustWait):
-			e.ahead[host], e.creations = decided, append(e.creations, wanted[host]...)
-		case !isNew && e.isPublished(host, decided.object, wanted[host]):
-			e.ahead[host] = decided
+		// A host can be published in some views already, as with evenWithoutAddress before its object has an address.
+		var missing, existing []*write.Entry
+		for _, x := range wanted[host] {
+			if x.Refused != nil || e.isNewIn(x.View, host) {
+				missing = append(missing, x)
+			} else {
+				existing = append(existing, x)
+			}
+		}
+		mustWait := slices.ContainsFunc(decisions[host], needsSynchronization) || slices.ContainsFunc(missing, e.mustWait)
+		if !mustWait && (e.isNew(host) || e.isPublished(host, decided.object, existing)) {
+			e.ahead[host], e.creations = decided, append(e.creations, missing...)
 		}
 	}
 }

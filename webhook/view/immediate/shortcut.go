@@ -41,7 +41,7 @@ type Shortcut struct {
 
 	hosts     map[string]*ahead
 	omitted   map[string]*claim.Claim // the hosts that have turned it off, with their objects
-	unwanted  map[string]*claim.Claim // those of them that are not deleted yet
+	unwanted  map[string]*ahead       // those of them that are not deleted yet
 	applies   int                     // how often external-dns has made changes
 	writtenAt time.Time               // of its last changes, or those of external-dns
 }
@@ -58,6 +58,7 @@ type ahead struct {
 	isLate    bool // external-dns has reported a former version in the last one
 
 	creation    *creation // nil unless the Shortcut has created the host
+	createdIn   []string  // the views in which it has, and external-dns has not confirmed that
 	isConfirmed bool
 	omissions   int
 }
@@ -148,7 +149,7 @@ func (s *Shortcut) store(version uint64, hosts []string, e *examination, applies
 			continue
 		}
 		if s.hosts[host] = next; former != nil && next.decisions != nil {
-			next.creation, next.isConfirmed = former.creation, former.isConfirmed
+			next.creation, next.createdIn, next.isConfirmed = former.creation, former.createdIn, former.isConfirmed
 		}
 	}
 	s.noteExamined(version, e.objects, len(e.ahead) == len(hosts))
@@ -157,7 +158,11 @@ func (s *Shortcut) store(version uint64, hosts []string, e *examination, applies
 	}
 	running := &creation{done: make(chan struct{})}
 	for _, x := range e.creations {
-		s.hosts[x.Unit].creation, s.hosts[x.Unit].isConfirmed = running, false
+		a := s.hosts[x.Unit]
+		if a.isConfirmed {
+			a.createdIn = nil
+		}
+		a.creation, a.createdIn, a.isConfirmed = running, append(slices.Clip(a.createdIn), x.View.Name), false
 	}
 	return running
 }
@@ -281,8 +286,8 @@ func (s *Shortcut) withdraw(ctx context.Context, p *Provider) error {
 		return err
 	}
 	var deletions []*write.Entry
-	for host, object := range unwanted {
-		deletions = append(deletions, p.deletionsOf(host, object, snapshot)...)
+	for host, a := range unwanted {
+		deletions = append(deletions, p.deletionsOf(host, a, snapshot)...)
 	}
 	if len(deletions) > 0 {
 		if err := p.Gate(ctx, deletions, snapshot, write.FromWebhook); err != nil {
@@ -291,7 +296,7 @@ func (s *Shortcut) withdraw(ctx context.Context, p *Provider) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.unwanted, func(host string, _ *claim.Claim) bool {
+	maps.DeleteFunc(s.unwanted, func(host string, _ *ahead) bool {
 		return unwanted[host] != nil && p.knowsRecordsOf(host, snapshot)
 	})
 	return nil
