@@ -37,7 +37,7 @@ func TestNewNamesDoNotWaitForExternalDNS(t *testing.T) {
 	public, internal := bind(s), coreDNS(s)
 	s.apply(gateway{name: "edge", class: "envoy", at: []string{"10.1.0.3"}})
 	s.startInPod()
-	s.doctorSays("OK +new names")
+	s.doctorSays("ok +cluster +new names")
 
 	s.must(s.dns.Freeze())
 	s.apply(
@@ -93,5 +93,24 @@ func (s *site) doctorSays(pattern string) {
 	s.Helper()
 	if report := s.doctor("--url=" + s.webhook.Status); !regexp.MustCompile("(?i)" + pattern).MatchString(report) {
 		s.Fatalf("want %q in:\n%s", pattern, report)
+	}
+}
+
+// The webhook has not listed the zone since the record was added.
+func TestANewNameDoesNotClaimARecordThatHasJustAppeared(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t)
+	public, internal := bind(s), coreDNS(s)
+	s.startInPod()
+	hosts := []string{"a", "b", "c", "d"}
+	for _, host := range hosts {
+		s.settle()
+		s.nsupdate("A", host, hub4)
+		s.apply(ingress{name: host, class: "nginx", hosts: []string{host}, at: []string{"10.1.0.1"}})
+		internal.answers(host, "A", "10.1.0.1")
+	}
+	s.settle()
+	for _, host := range hosts {
+		public.checkNoRecords("_owner-a."+host, "TXT")
 	}
 }

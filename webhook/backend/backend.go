@@ -69,6 +69,9 @@ type Change struct {
 	// Guard makes Old a prerequisite for the whole unit. If the service cannot reject a unit because one RRset differs, the backend must read
 	// this RRset from the service before it writes any part of the unit.
 	Guard bool
+	// IsFirst marks a creation for a name that was unused in a listing which may be old. See IsOvertaken. A backend with a cache can ignore
+	// it, because the name is read again before the write.
+	IsFirst bool
 }
 
 // Key returns the key of the RRset that is changed.

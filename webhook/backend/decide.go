@@ -1,6 +1,9 @@
 package backend
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // ErrConflict is the error of Decide. The backend wraps it in an *Error of the kind Conflict.
 var ErrConflict = errors.New("the zone's records differ from those that were expected; not changed")
@@ -24,6 +27,23 @@ func Decide(current *RRset, c Change) (write bool, err error) {
 		return true, nil
 	}
 	return false, ErrConflict
+}
+
+// IsOvertaken reports whether another writer has created an RRset where a unit expects to be the first. That is a conflict even if the
+// values are equal: the unit's ownership record would claim that RRset. A unit that is completely made already is not overtaken.
+func IsOvertaken(unit []Change, current func(Key) *RRset) bool {
+	isMissing := func(c Change) bool { return !current(c.Key()).Same(c.New) }
+	for _, c := range unit {
+		if !c.IsFirst {
+			continue
+		}
+		for _, typ := range []string{c.Key().Type, "A", "AAAA", "CNAME"} {
+			if current(Key{Name: c.Key().Name, Type: typ}) != nil {
+				return slices.ContainsFunc(unit, isMissing)
+			}
+		}
+	}
+	return false
 }
 
 // Coexist reports whether a name can have records of both types. flattened is true for the apex of a service that Limits.Flattens.

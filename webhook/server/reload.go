@@ -109,6 +109,9 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	s.pairings.add(f)
 	s.backends = backends
 	s.warnAfterUse(previous, f, p)
+	if previous != nil && s.watcher != nil {
+		s.watcher.Stir() // wakes the waiting request of external-dns
+	}
 	return nil
 }
 

@@ -149,6 +149,9 @@ func (a *applier) creationsOf(decided []*endpoint.Endpoint, snapshot *zones.Snap
 		})
 	}
 	entries, _ := a.entriesOf(extdns.OnePart(planned)) // only the parts of a request can have errors
+	for _, x := range entries {
+		x.IsFirst = true
+	}
 	for _, r := range slices.Concat(notStorable, besideAddresses) {
 		entries = append(entries, &write.Entry{View: r.view, Key: r.key, Unit: r.key.Name, Refused: r.err})
 	}

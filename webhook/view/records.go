@@ -26,10 +26,11 @@ func (p *Provider) LastLabelled() Labelled { return p.reader.last() }
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
 	start := time.Now()
 	changed = p.reader.haveZonesChanged(ctx)
+	took = time.Since(start)
 	if last := p.zones.Last(); last != nil && p.WhyNamesWait() == "" {
 		last.BuildIndexes()
 	}
-	return changed, time.Since(start)
+	return changed, took
 }
 
 // EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Labelled implies

@@ -48,6 +48,12 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 		replica: r, changed: make([]changedSet, 0, len(unit)),
 		plan: &plan{layout: r.layout, unit: unit, rev: rev, puts: make([]keyValue, 0, len(unit)), spans: make([]span, 0, len(unit))},
 	}
+	current := func(k backend.Key) *backend.RRset {
+		return currentSet(k.Name, typeOf(k.Type), r.names[k.Name].ofType(typeOf(k.Type)))
+	}
+	if backend.IsOvertaken(unit, current) {
+		return nil, &rejection{backend.Conflict, unit[0].Key(), backend.ErrConflict}
+	}
 	large := isLarge(unit)
 	for _, c := range unit {
 		name := c.Key().Name

@@ -75,6 +75,9 @@ func checkKey(l backend.Limits, zone string, k backend.Key) error {
 
 // decide compares the unit with the existing records. It returns the changes that are still necessary, with the existing RRset as Old.
 func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
+	if backend.IsOvertaken(u.changes, existing.get) {
+		return nil, &rejection{u.changes[0].Key(), backend.Conflict, backend.ErrConflict}
+	}
 	var todo []backend.Change
 	for _, c := range u.changes {
 		k := c.Key()
@@ -91,7 +94,7 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 				return nil, &rejection{k, backend.Conflict, fmt.Errorf("%s exists at the name: %w", other, backend.ErrAlone)}
 			}
 		}
-		todo = append(todo, backend.Change{Old: current, New: c.New, Unit: c.Unit})
+		todo = append(todo, backend.Change{Old: current, New: c.New, Unit: c.Unit, IsFirst: c.IsFirst})
 	}
 	return todo, nil
 }

@@ -47,7 +47,7 @@ func (b Backlog) Confirm(
 			a.isConfirmed = true
 		}
 		if c := s.omitted[host]; c != nil {
-			if delete(s.unwanted, host); objects.ByRef(c.Ref) == c { // external-dns was only late
+			if delete(s.unwanted, host); objects.ByRef(c.Ref) != nil { // external-dns was only late
 				s.omitted, s.unwanted = nil, nil
 			}
 		}

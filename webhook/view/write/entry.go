@@ -31,6 +31,7 @@ type Entry struct {
 	Refused     error  // why the change is invalid
 	Postponed   bool   // the change is not made now, which is no failure; see ErrPostponed and withoutConflicts
 	Guard       bool   // the entry is only a precondition; see backend.Change
+	IsFirst     bool   // see backend.Change
 	Why         string // the reason for the change, if it does not follow from the rules
 	NotOwned    error  // why external-dns must not change the RRset, if external-dns cannot know that
 

@@ -134,7 +134,7 @@ func (w *Writer) runBatches(ctx context.Context, j *Job, zone *share.Zone, out *
 		}
 		changes := make([]backend.Change, len(batch))
 		for i, x := range batch {
-			changes[i] = backend.Change{Old: zones.Stored(x.Old), New: x.New, Unit: x.Unit, Guard: x.Guard}
+			changes[i] = backend.Change{Old: zones.Stored(x.Old), New: x.New, Unit: x.Unit, Guard: x.Guard, IsFirst: x.IsFirst}
 		}
 		start := time.Now()
 		err := parallel.Caught(func() error {
