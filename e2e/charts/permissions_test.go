@@ -78,7 +78,8 @@ func TestWebhookPermissionsMatchTheDocs(t *testing.T) {
 	}
 
 	events := get[rbacv1.Role](r, "Role", "dns-everything-events")
-	if diff := cmp.Diff([]string{"create events. *"}, flattenRules(events.Rules)); diff != "" || events.Namespace != namespace {
+	diff = cmp.Diff([]string{"create events. *", "get pods. *"}, flattenRules(events.Rules))
+	if diff != "" || events.Namespace != namespace {
 		t.Errorf("in %s:\n%s", events.Namespace, diff)
 	}
 }

@@ -481,6 +481,8 @@ func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
 func TestAClusterThatHasJoinedWithoutThePermissionForPodsIsInstalled(t *testing.T) {
 	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
+	externalDNS, _ := w.Values["externalDNS"].(map[string]any)
+	externalDNS["sources"] = []any{"ingress"} // for Services, external-dns itself reads pods
 	expectRules := func(want int) {
 		t.Helper()
 		role, err := f.admin.RbacV1().Roles(w.Namespace).Get(t.Context(), "external-dns-webhook-events", metav1.GetOptions{})
