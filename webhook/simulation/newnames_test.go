@@ -60,6 +60,9 @@ func TestANewNameIsPublishedAtOnceAndThenConfirmed(t *testing.T) {
 		if rows := s.webhook.Judge().RowsOf(shop); len(rows) != 1 || rows[0].State != status.Published {
 			s.t.Errorf("list has %+v", rows)
 		}
+		if hosts := s.webhook.Judge().Hosts(); !slices.Equal(hosts, []string{shop, www}) {
+			s.t.Errorf("the page and the DNSNames get %q", hosts)
+		}
 
 		created := s.network.servers[0].backup()
 		s.wait(time.Minute)

@@ -14,10 +14,9 @@ import (
 // only the requests of the configuration and of external-dns count.
 func (k *knowledge) allNames(objects claim.Facts) iter.Seq2[string, *zones.ViewZone] {
 	return func(yield func(string, *zones.ViewZone) bool) {
-		for i := 0; k.Snapshot != nil && i < len(k.Snapshot.Contents); i++ {
-			content := &k.Snapshot.Contents[i]
-			for j := range content.RRsets {
-				if r := &content.RRsets[j]; k.firstRecord(content.View, r.Name) == r && !yield(r.Name, &content.ViewZone) {
+		if k.Snapshot != nil {
+			for content, r := range k.Snapshot.Listed() {
+				if k.firstRecord(content.View, r.Name) == r && !yield(r.Name, &content.ViewZone) {
 					return
 				}
 			}

@@ -2,6 +2,7 @@ package zones
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -69,7 +70,7 @@ func (z *Lister) Recent(ctx context.Context) (*Snapshot, error) {
 }
 
 // LastKnown returns the last snapshot with the changes that the webhook has made since, or nil before the first one. These changes are only
-// found by their names: a pass over all records lacks them.
+// found by their names, and by Listed.
 func (z *Lister) LastKnown() (_ *Snapshot, isComplete bool) {
 	z.own.mu.Lock()
 	defer z.own.mu.Unlock()
@@ -114,4 +115,22 @@ func (s *Snapshot) withChanges(changes []Change) *Records {
 		next.changed[c.View.Record(backend.Key{Name: c.Key.Name})] = sets
 	}
 	return next
+}
+
+// Listed yields the records of all zones, with the changes that LastKnown has added.
+func (r *Records) Listed() iter.Seq2[*Content, *backend.RRset] {
+	return func(yield func(*Content, *backend.RRset) bool) {
+		for content, set := range r.each() {
+			if _, hasChanged := r.changed[content.View.Record(backend.Key{Name: set.Name})]; !hasChanged && !yield(content, set) {
+				return
+			}
+		}
+		for _, sets := range r.changed {
+			for _, listed := range sets {
+				if !yield(listed.content, listed.set) {
+					return
+				}
+			}
+		}
+	}
 }
