@@ -36,7 +36,7 @@ const (
 	// of external-dns. It begins anyway if the changes are not examined within examinationTime.
 	postponementDivisor, minPostponement = 3, time.Second
 	examinationTime                      = 100 * time.Millisecond
-	// If nothing else changes for a hundredth of the idle wait, the response is prepared, so that an urgent synchronization is as fast as ever.
+	// If nothing else changes for a hundredth of the idle wait, the response is prepared for an urgent synchronization.
 	calmDivisor = 100
 )
 

@@ -337,7 +337,7 @@ func (s *Shortcut) WithoutCreated(planned []*write.Entry, snapshot *zones.Snapsh
 	return rest, areSame
 }
 
-// noteApplied notes that external-dns has made changes, and reports whether one is from a former version of a host that counts as published.
+// noteApplied notes changes of external-dns, and reports whether one is from a former version of a host that counts as published.
 func (s *Shortcut) noteApplied(planned []*write.Entry) (isOutdated bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
