@@ -1,6 +1,8 @@
 package journey_test
 
 import (
+	"context"
+	"fmt"
 	"regexp"
 	"syscall"
 	"testing"
@@ -55,11 +57,17 @@ func TestNewNamesDoNotWaitForExternalDNS(t *testing.T) {
 	s.explains("shop", "published", hub4)
 
 	// external-dns finds the records, with their ownership records, as it would have written them.
-	before := public.serial()
+	const created = 14 // seven addresses, each with its ownership record
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
+		if changes := s.metric("spokedns_changes_total"); changes < created {
+			return fmt.Errorf("only %g changes so far", changes)
+		}
+		return nil
+	}))
 	s.must(s.dns.Signal(syscall.SIGCONT))
 	s.settle()
-	if after := public.serial(); after != before {
-		t.Errorf("the confirmation has changed the zone from serial %d to %d", before, after)
+	if changes := s.metric("spokedns_changes_total"); changes != created {
+		t.Errorf("the confirmation has raised the number of changes from %d to %g", created, changes)
 	}
 	s.remove(service{name: "mail"})
 	public.awaitNoRecords("mail", "A")
