@@ -122,3 +122,20 @@ func TestANewNameDoesNotClaimARecordThatHasJustAppeared(t *testing.T) {
 		public.checkNoRecords("_owner-a."+host, "TXT")
 	}
 }
+
+// The zones have not shown any other cluster before.
+func TestANewNameThatAnotherClusterHasJustTakenIsInNoView(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t)
+	s.startInPod()
+	s.must(s.dns.Freeze())
+	time.Sleep(1500 * time.Millisecond) // so that the next check of the zones is not about to begin
+	s.nsupdate("TXT", "_owner-a.shop", `"heritage=external-dns,external-dns/owner=blue"`)
+	s.nsupdate("A", "shop", "203.0.113.99")
+	s.apply(ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.1"}})
+	coreDNS(s).staysWithoutRecords("shop")
+	s.must(s.dns.Signal(syscall.SIGCONT))
+	s.settle()
+	coreDNS(s).checkNoRecords("shop", "A")
+	bind(s).answersNow("shop", "A", "203.0.113.99")
+}

@@ -73,7 +73,12 @@ func (g *nameGuard) refreshedFor(
 		return snapshot, nil
 	}
 	competesWithOtherClusters := g.rules.Exclusive() && g.otherClustersIn(snapshot) != nil
-	if !competesWithOtherClusters && !slices.ContainsFunc(g.views.All, (*zones.View).UsesCache) {
+	// Even without a cache, another cluster may have created a name since the listing. The write itself would only detect that in its own
+	// view, so all views are listed again. Without a synchronization, the listing can even be older than the first record of that cluster.
+	mayBeOvertaken := slices.ContainsFunc(entries, func(x *write.Entry) bool {
+		return x.CreatesRecord() && (competesWithOtherClusters || x.IsFirst && g.rules.Exclusive() && len(g.views.All) > 1)
+	})
+	if !competesWithOtherClusters && !mayBeOvertaken && !slices.ContainsFunc(g.views.All, (*zones.View).UsesCache) {
 		return snapshot, nil
 	}
 
@@ -84,9 +89,6 @@ func (g *nameGuard) refreshedFor(
 	}
 	defer func() { g.noteChecked(entries, retried, outdated) }()
 	needed := g.refreshNeededBy(entries, snapshot, retried)
-	// Even without a cache, another cluster may have created a name since the synchronization began. The write itself would only detect
-	// that in its own view, so all views are listed again.
-	mayBeOvertaken := competesWithOtherClusters && slices.ContainsFunc(entries, (*write.Entry).CreatesRecord)
 	if len(needed) == 0 && !mayBeOvertaken {
 		return snapshot, nil
 	}
