@@ -165,6 +165,34 @@ func TestANameThatExternalDNSOmitsIsDeletedAndTurnsTheShortcutOff(t *testing.T) 
 	})
 }
 
+func TestAnOmittedNameIsAlsoDeletedAfterFailoverIsTurnedOff(t *testing.T) {
+	onSettledStage(t, withoutRules(), func(s *stage) {
+		starting(externalDNSLags, "")(s)
+		s.atOnce(newShop())
+		s.expectAddresses("at once", shop, "198.51.100.2")
+		reloading(func(f *config.File) { f.Failover = false })(s)
+		s.wait(30 * time.Second)
+		s.expectAddresses("after the omission", shop)
+	})
+}
+
+func TestALateExternalDNSAlsoExplainsTheOmissionOfAnObjectThatIsGone(t *testing.T) {
+	onSettledStage(t, withoutRules(), func(s *stage) {
+		starting(externalDNSLags, "")(s)
+		s.atOnce(newShop())
+		s.atOnce(step{Put: new(ingress("o3", "brief.example.org", "198.51.100.3"))})
+		s.wait(30 * time.Second)
+		s.atOnce(step{Delete: "o3"})
+		if !s.isShortcutOff() {
+			s.t.Error("the omissions are not reported")
+		}
+		inOrder(ending(externalDNSLags, ""), waiting(30*time.Second))(s)
+		if s.isShortcutOff() {
+			s.t.Errorf("%+v", s.webhook.Problems())
+		}
+	})
+}
+
 func TestAnOmissionOnlyDeletesWhatTheShortcutHasAdded(t *testing.T) {
 	h := withoutRules().withView("outside", toHubEvenWithoutAddress()).withObjects(ingress("o2", shop))
 	onSettledStage(t, h, func(s *stage) {

@@ -34,7 +34,7 @@ func (p *Provider) FailOver(ctx context.Context) (immediate.Moved, error) {
 func (p *Provider) FollowObjects(ctx context.Context) (immediate.Moved, error) {
 	c := &p.config
 	if !c.Failover || c.Changes == nil || c.Claims == nil || p.facts.hasUnreadObjects() || c.Registry.IgnoresZones() {
-		return immediate.Moved{}, nil
+		return immediate.Moved{}, p.updater.Shortcut.Withdraw(ctx, p.immediate) // a former configuration may have created names
 	}
 	return p.updater.FollowObjects(ctx, p.immediate, c.Changes())
 }

@@ -41,17 +41,21 @@ func (b Backlog) Confirm(
 	if len(b.hosts)+len(s.omitted) == 0 {
 		return nil, nil
 	}
+	wasLate := false
 	for e := range reported {
 		host, _ := backend.Name(e.Host)
 		if a := b.hosts[host]; a != nil {
 			a.isConfirmed = true
 		}
-		if c := s.omitted[host]; c != nil {
-			if delete(s.unwanted, host); objects.ByRef(c.Ref) != nil { // external-dns was only late
-				s.omitted, s.unwanted = nil, nil
+		if a := s.omitted[host]; a != nil {
+			if a.isUnwanted = false; e.Object == a.object.String() {
+				wasLate = true
+				delete(s.omitted, host)
 			}
 		}
 	}
+	// external-dns will never report an object that is gone, so its delay with another one must explain that omission.
+	maps.DeleteFunc(s.omitted, func(_ string, a *ahead) bool { return wasLate && !a.isUnwanted && objects.ByRef(a.object.Ref) == nil })
 	for host, a := range b.hosts {
 		switch {
 		case !a.awaitsConfirmation() || s.hosts[host] != a || !a.isCurrent(host, objects):
@@ -59,9 +63,9 @@ func (b Backlog) Confirm(
 			a.isConfirmed = true
 		case a.noteOmission(readAfter):
 			if s.omitted == nil {
-				s.omitted, s.unwanted = map[string]*claim.Claim{}, map[string]*ahead{}
+				s.omitted = map[string]*ahead{}
 			}
-			s.omitted[host], s.unwanted[host], disproved = a.object, a, append(disproved, host)
+			s.omitted[host], a.isUnwanted, disproved = a, true, append(disproved, host)
 			delete(s.hosts, host)
 		default:
 			expected = append(expected, endpointsOf(a.object, host)...)

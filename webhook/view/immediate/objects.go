@@ -31,7 +31,7 @@ func (u *Updater) FollowObjects(ctx context.Context, p *Provider, changes claim.
 	if moved.Records += created; created > 0 {
 		u.noteWritten()
 	}
-	return moved, errors.Join(moveErr, createErr, u.Shortcut.withdraw(ctx, p))
+	return moved, errors.Join(moveErr, createErr, u.Shortcut.Withdraw(ctx, p))
 }
 
 // readdress gives names the new addresses of their objects. A record is changed only if the rules, applied to the former address, result in

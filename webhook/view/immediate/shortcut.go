@@ -40,10 +40,9 @@ type Shortcut struct {
 	next     chan struct{} // closed when examined is set; nil if no caller waits
 
 	hosts     map[string]*ahead
-	omitted   map[string]*claim.Claim // the hosts that have turned it off, with their objects
-	unwanted  map[string]*ahead       // those of them that are not deleted yet
-	applies   int                     // how often external-dns has made changes
-	writtenAt time.Time               // of its last changes, or those of external-dns
+	omitted   map[string]*ahead // the hosts that have turned it off
+	applies   int               // how often external-dns has made changes
+	writtenAt time.Time         // of its last changes, or those of external-dns
 }
 
 // ahead is a host whose records need no change for a version of its object that external-dns may not have reported yet.
@@ -61,6 +60,7 @@ type ahead struct {
 	createdIn   []string  // the views in which it has, and external-dns has not confirmed that
 	isConfirmed bool
 	omissions   int
+	isUnwanted  bool // external-dns omits the host, and it is not deleted yet
 }
 
 func (a *ahead) awaitsConfirmation() bool { return a.creation != nil && !a.isConfirmed }
@@ -273,10 +273,11 @@ func (s *Shortcut) followers(p *Provider) (groups []group, isDecided map[string]
 	return groups, isDecided
 }
 
-// withdraw deletes the created names that external-dns omits.
-func (s *Shortcut) withdraw(ctx context.Context, p *Provider) error {
+// Withdraw deletes the created names that external-dns omits.
+func (s *Shortcut) Withdraw(ctx context.Context, p *Provider) error {
 	s.mu.Lock()
-	unwanted := maps.Clone(s.unwanted)
+	unwanted := maps.Clone(s.omitted)
+	maps.DeleteFunc(unwanted, func(_ string, a *ahead) bool { return !a.isUnwanted })
 	s.mu.Unlock()
 	if len(unwanted) == 0 {
 		return nil
@@ -296,9 +297,9 @@ func (s *Shortcut) withdraw(ctx context.Context, p *Provider) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.unwanted, func(host string, _ *ahead) bool {
-		return unwanted[host] != nil && p.knowsRecordsOf(host, snapshot)
-	})
+	for host, a := range unwanted {
+		a.isUnwanted = a.isUnwanted && !p.knowsRecordsOf(host, snapshot)
+	}
 	return nil
 }
 
@@ -357,6 +358,6 @@ func (s *Shortcut) Problems() []problem.Problem {
 	return []problem.Problem{{
 		Kind: problem.NameOmitted, Fix: "check that external-dns reads this object, and then restart the pod",
 		Message: fmt.Sprintf("new names wait for a synchronization, because external-dns omits %s of %s, although its flags select that. "+
-			"The webhook had created the name, and deletes it again", host, s.omitted[host]),
+			"The webhook had created the name, and deletes it again", host, s.omitted[host].object),
 	}}
 }
