@@ -105,7 +105,7 @@ func rulesOf(role *unstructured.Unstructured) []any {
 	return rules
 }
 
-// withoutOptional returns a role without its rules for only one resource, unless they are for a watch: the webhook works without Events,
+// withoutOptional returns a role without its rules for only one resource, unless they are for a source: the webhook works without Events,
 // and without reading its pod. Any other object is returned as it is.
 func withoutOptional(u *unstructured.Unstructured, resource string) *unstructured.Unstructured {
 	if rulesOf(u) == nil {
@@ -116,7 +116,8 @@ func withoutOptional(u *unstructured.Unstructured, resource string) *unstructure
 		fields, _ := rule.(map[string]any)
 		resources, _, _ := unstructured.NestedStringSlice(fields, "resources")
 		verbs, _, _ := unstructured.NestedStringSlice(fields, "verbs")
-		return slices.Equal(resources, []string{resource}) && !slices.Contains(verbs, "watch")
+		isForSource := func(verb string) bool { return verb == "list" || verb == "watch" || verb == "*" }
+		return slices.Equal(resources, []string{resource}) && !slices.ContainsFunc(verbs, isForSource)
 	})
 	return reduced
 }
