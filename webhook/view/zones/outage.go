@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -37,8 +39,9 @@ type result struct {
 func (r result) isTroubled() bool { return r.late || len(r.unreachable) > 0 }
 
 type outage struct {
-	since time.Time
-	why   error
+	since    time.Time
+	why      error
+	isLogged bool
 }
 
 func (o outage) String() string {
@@ -78,11 +81,15 @@ func (o *outages) noteResult(ctx context.Context, log *slog.Logger, zone ViewZon
 	}
 	for _, server := range slices.Sorted(maps.Keys(down)) {
 		previous, known := o.current[server]
-		if !known || namesCause(down[server]) { // the first error is often only that of an interrupted request
-			o.current[server] = outage{since: cmp.Or(previous.since, now), why: down[server]}
+		next := outage{since: cmp.Or(previous.since, now), why: previous.why}
+		if !known || namesCause(down[server]) {
+			next.why = down[server]
 		}
+		// The first error is often only that of an interrupted request, and the next one has the cause.
+		next.isLogged = known || !errors.Is(next.why, syscall.ECONNRESET) && !errors.Is(next.why, io.EOF)
+		o.current[server] = next
 		// An invalid certificate is logged, too, because that outage does not end by itself.
-		if !known || tlserror.Is(down[server]) && !tlserror.Is(previous.why) {
+		if next.isLogged && !previous.isLogged || tlserror.Is(down[server]) && !tlserror.Is(previous.why) {
 			log.WarnContext(ctx, "DNS server unreachable: its zones keep their records until it responds, and all other zones continue",
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
@@ -111,7 +118,7 @@ func (o *outages) noteListing(zone ViewZone, err error, now time.Time) {
 	if previous, again := o.unread[zone]; again {
 		since = previous.since
 	}
-	o.unread[zone] = outage{since, err}
+	o.unread[zone] = outage{since: since, why: err}
 }
 
 // removeEnded removes and logs the outages that are over.
@@ -128,8 +135,10 @@ func (o *outages) removeEnded(ctx context.Context, log *slog.Logger, now time.Ti
 		}
 	}
 	for server, previous := range o.current {
-		if !unreachable[server] {
-			delete(o.current, server)
+		if unreachable[server] {
+			continue
+		}
+		if delete(o.current, server); previous.isLogged {
 			log.InfoContext(ctx, "server answers again", "server", server, "after", now.Sub(previous.since).Round(time.Second))
 		}
 	}

@@ -125,6 +125,9 @@ func TestTheReasonOfAnOutageIsItsLastCause(t *testing.T) {
 		if strings.Count(log.String(), "\n") != 1 {
 			t.Errorf("%s: want one line in the log:\n%s", name, &log)
 		}
+		if strings.Contains(log.String(), syscall.ECONNRESET.Error()) {
+			t.Errorf("%s: want the cause instead of the interruption:\n%s", name, &log)
+		}
 	}
 }
 
