@@ -120,7 +120,7 @@ else
 	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES) SIMULATIONS='$(SIMULATIONS)'"; \
 	  results=$$(mktemp); trap 'rm -f "$$results"' EXIT; status=0; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
-	  xargs -r -t -L 1 -P $$(nproc) bin/simulation -results="$$results" -test.timeout=30m \
+	  xargs -r -t -L 1 -P $$(nproc) env -C webhook/simulation $(CURDIR)/bin/simulation -results="$$results" -test.timeout=30m \
 	    -test.run $(call select,$(SIMULATIONS),webhook/simulation) || status=$$?; \
 	  bin/simulation -results="$$results" -first=$$first -histories=$(HISTORIES) -verdict $(SIMULATIONS); exit $$status
 endif
