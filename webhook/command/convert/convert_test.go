@@ -255,16 +255,15 @@ func TestConversions(t *testing.T) {
 			manifests: plain("a", "--provider=google --regex-domain-filter=org$"),
 			want:      []string{"domainFilter:{regexInclude:org$}"},
 		},
-		"one instance publishes a source that is added later": {
+		"one instance does not publish a source that is added later": {
 			manifests: plain("a", inMemoryFlags+"--ingress-class=a"),
-			want:      []string{"rules:[{action:keep}]", "ingressClasses:[a]"},
+			want:      []string{"rules:[{action:keep,match:{kinds:[ingress]}},{action:drop}]", "ingressClasses:[a]"},
 		},
-		"the filters of one instance also apply to a source that is added later": {
+		"the filters of one instance apply to its kinds": {
 			manifests: plain("a", inMemoryFlags+"--source=gateway-httproute --gateway-name=web --namespace=a,b"),
 			want: []string{"rules:[" +
-				"{action:keep,match:{gateways:[*/web],kinds:[httproute,grpcroute,tlsroute,tcproute,udproute],namespaces:[a,b]}}," +
-				"{action:drop,match:{kinds:[httproute,grpcroute,tlsroute,tcproute,udproute]}}," +
-				"{action:keep,match:{namespaces:[a,b]}},{action:drop}]"},
+				"{action:keep,match:{gateways:[*/web],kinds:[httproute],namespaces:[a,b]}}," +
+				"{action:keep,match:{kinds:[ingress],namespaces:[a,b]}},{action:drop}]"},
 		},
 		"with several instances, a source that is added later needs a rule": {
 			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags),

@@ -35,8 +35,8 @@ func (in *instance) convertFilters(view tree) {
 	}
 }
 
-// matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds. The
-// matches of a single instance also cover the sources that users add later, so its last one has no kinds.
+// matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for the instance's other kinds.
+// A source that users add later may be meant for another view.
 func (in *instance) matchesByKind() []tree {
 	ingresses, services, routes, others := tree{}, tree{}, tree{}, tree{}
 	if classes := in.takeAll("ingress-class"); !in.isAlone() { // otherwise, external-dns has the same filter
@@ -50,7 +50,7 @@ func (in *instance) matchesByKind() []tree {
 	}
 
 	byFamily := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}
-	for _, name := range in.sourcesInRules() {
+	for _, name := range in.sources {
 		family, _, _ := strings.Cut(name, "-") // "gateway" for gateway-httproute
 		match := others
 		if hasOwnFilter := len(byFamily[family]) > 0; hasOwnFilter {
@@ -60,11 +60,7 @@ func (in *instance) matchesByKind() []tree {
 			match.add("kinds", kind)
 		}
 	}
-	matches := slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
-	if in.isAlone() {
-		delete(others, "kinds")
-	}
-	return matches
+	return slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
 }
 
 // convertRanges sets the view's addresses to the included ranges, or else to all addresses, without the excluded ranges.

@@ -6,19 +6,8 @@ import (
 	"github.com/spokedns/spokedns/internal/source"
 )
 
-// isAlone reports whether the instance is the only one, so that all objects that the new external-dns reads are meant for its views.
+// isAlone reports whether the instance is the only one, so that the new external-dns can have its filters.
 func (in *instance) isAlone() bool { return len(in.instances) == 1 }
-
-// sourcesInRules returns the sources whose objects the instance's rules must cover.
-func (in *instance) sourcesInRules() (names []string) {
-	if !in.isAlone() {
-		return in.sources
-	}
-	for _, s := range source.All() {
-		names = append(names, s.Name)
-	}
-	return names
-}
 
 // checkSources reports the sources that need more than the values have.
 func (in *instance) checkSources() {

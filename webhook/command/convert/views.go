@@ -194,15 +194,8 @@ func (v *newView) values() tree {
 			if !slices.Equal(in.scope.domains(), v.scope.domains()) { // the view also has the domains of other instances
 				match.set("hosts", hostsOf(in.scope.domains()))
 			}
-			if len(match) == 0 { // nothing is left to drop
-				out.add("rules", rule)
-				return out
-			}
 			rule["match"] = match
 			out.add("rules", rule)
-			if in.isAlone() && match["kinds"] != nil { // the last match would accept what this one has refused
-				out.add("rules", tree{"match": tree{"kinds": match["kinds"]}, "action": "drop"})
-			}
 		}
 	}
 	out.add("rules", tree{"action": "drop"})
