@@ -5,6 +5,10 @@ global.spokednsRegistry: {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
 zones: {items: {type: string, minLength: 1}}
 backend: {additionalProperties: {type: [object, "null"]}}
 customIP: {type: [string, array], items: {type: string}}
+publish:
+  description: "The only objects whose names are published, such as [{ingressClasses: [public]}]. An empty list publishes none. Default: all."
+  type: array
+  items: {type: object}
 excludeIngressClasses: {items: {type: string, minLength: 1}}
 hosts: {items: {type: string, minLength: 1}}
 ttl: {type: [string, integer], minimum: 0, pattern: "^([0-9]+|([0-9]+(s|m|h))+)$"}

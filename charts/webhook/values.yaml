@@ -1,6 +1,5 @@
-# This chart runs external-dns and the spokedns webhook in one pod. Set externalDNS.txtOwnerId, and either zones and backend (the short
-# form) or config.views. In the chart spokedns, these values go below the key webhook. Paths such as docs/install.md are pages of the
-# manual.
+# This chart runs external-dns and the spokedns webhook in one pod. Set externalDNS.txtOwnerId, zones and backend. In the chart spokedns,
+# these values go below the key webhook. Paths such as docs/install.md are pages of the manual.
 
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
@@ -8,19 +7,19 @@ global:
   # Secrets with registry credentials for all pods, in addition to each chart's imagePullSecrets, such as [{name: registry}].
   imagePullSecrets: []
 
-# DNS zones to publish into, such as [example.org]. The values zones, backend, customIP, excludeIngressClasses, hosts and ttl are the
-# short form of a config with one view (docs/policy.md#the-short-form).
+# DNS zones to publish into, such as [example.org]. This and the next values describe the view default (docs/policy.md). Further views
+# in config.views have these zones, unless they name or discover their own.
 zones: []
 
 # The DNS service with its settings (docs/backends.md), such as route53: {}. The setting secretName names the Secret with the credential
 # (docs/install.md#credentials). cloudflare: {secretName: NAME} runs external-dns's provider, and coredns: {} a name server, in the pod.
 backend: {}
 
-# What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
-# changing public IPv4 address.
+# What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, one of config.targets, or
+# wan for the site's changing public IPv4 address. To publish only some names, add publish, such as [{ingressClasses: [public]}].
 customIP: ""
 
-# Ingress classes whose names keep their own addresses instead of customIP.
+# Ingress classes that do not get customIP, unless publish names them. Without publish, their names keep their own addresses.
 excludeIngressClasses: [nginx-internal]
 
 # Names that get customIP although no object requests them.
@@ -59,8 +58,8 @@ image:
 # Secrets with registry credentials.
 imagePullSecrets: []
 
-# The webhook's configuration file: views, rules and targets (docs/configuration.md). With the short form, views.default adds rules and
-# settings to its view. views is a list, or a map by name. With a map, a later values file can change single settings, or remove a view with
+# The webhook's configuration file: views, rules and targets (docs/configuration.md). views.default adds rules and settings to the
+# top-level view. views is a list, or a map by name. With a map, a later values file can change single settings, or remove a view with
 # null. The chart fills in the section externalDNS from the values below externalDNS, and the default of kubernetes.kinds from
 # externalDNS.sources.
 config: {}

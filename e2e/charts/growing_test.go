@@ -26,16 +26,17 @@ func TestShortFormTakesRulesAndSettings(t *testing.T) {
 	for addition, want := range map[string][]string{
 		"":                  {admin, app, home, shop},
 		"addresses: public": {app, home, shop},
-		"rules: - {match: {ingressClasses: [nginx-internal]}, action: drop}":            {app, home, shop},
+		"rules: [{match: {ingressClasses: [nginx-internal]}, action: drop}]":            {app, home, shop},
 		"rules: [{match: {ingressClasses: [public]}, action: rewrite}, {action: drop}]": {home, shop},
 		"rules: [{action: rewrite, evenWithoutAddress: true}]":                          {admin, app, home, shop},
+		"publish: [{ingressClasses: [public]}]":                                         {home, shop},
 		"domainFilter: {include: [dev.example.org]}":                                    {app},
 	} {
-		if !strings.Contains(page, addition) {
+		if !strings.Contains(page, addition) && !strings.HasSuffix(addition, "{action: drop}]") { // the manual has publish for that
 			t.Errorf("the manual lacks %q", addition)
 		}
 		values := shortValues + "backend: {cloudflare: {secretName: token}}\ncustomIP: 203.0.113.10\nhosts: [home.example.org]\n" +
-			"config:\n  views:\n    default:\n      " + strings.Replace(addition, " - ", "\n      - ", 1)
+			"config:\n  views:\n    default:\n      " + addition
 		release, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values))
 		if err != nil {
 			t.Fatal(err)
@@ -49,6 +50,40 @@ func TestShortFormTakesRulesAndSettings(t *testing.T) {
 		warns := strings.Contains(string(out), "WARNING: view default publishes private addresses")
 		if !slices.Equal(got, want) || warns != slices.Contains(want, admin) {
 			t.Errorf("%s: want %q, and a warning only for a private address:\n%s", addition, want, out)
+		}
+	}
+}
+
+// A second view and an environment's file only add to the top-level values.
+func TestTopLevelValuesGrow(t *testing.T) {
+	const (
+		hub   = "A 203.0.113.10"
+		first = `{global: {spokednsRegistry: r}, webhook: {externalDNS: {txtOwnerId: a}, zones: [example.org], customIP: 203.0.113.10,
+  backend: {rfc2136: {servers: ["192.0.2.53:53"], tsig: {name: externaldns}, secretName: tsig}}, publish: [{ingressClasses: [public]}]}}`
+		internal = `config: {views: {internal: {backend: {rfc2136: {servers: ["10.0.0.53:53"]}}`
+		usual    = "publish: [{ingressClasses: [public]}, {gateways: [network/external]}, {kinds: [service, crd], labels: {dns: public}}]"
+	)
+	for addition, want := range map[string]views{
+		"":                       {"default": expectedAnswers()["quickstart"].want["public"]},
+		internal + "}}}":         {"default": {"shop": hub}, "internal": ownAddresses()},
+		"customIP: 203.0.113.11": {"default": {"shop": "A 203.0.113.11"}},
+		"customIP: wan":          {"default": {"shop": "A 93.184.215.14"}},
+		"publish: []":            {"default": {}},
+		usual:                    {"default": publicAt(hub)},
+
+		"publish: [{hosts: [payroll.example.org, '*.preview.example.org', shop.example.org]}]": {"default": {"shop": hub}},
+		internal + ", customIP: 10.0.0.1, publish: [{ingressClasses: [nginx-internal]}]}}}": {
+			"default": {"shop": hub}, "internal": {"payroll": "A 10.0.0.1"},
+		},
+	} {
+		text, err := manifest(t, chartDir(t, "spokedns"), valuesFile(t, first)+","+valuesFile(t, "webhook: {"+addition+"}"),
+			"--set", "webhook.externalDNS.sources={ingress,service,gateway-httproute,crd}",
+			"--set", "webhook.externalDNS.managedRecordTypes={A,AAAA,CNAME,MX,TXT}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, plannedAnswers(t, text, "example.org")); diff != "" {
+			t.Errorf("%s: -want +got:\n%s", addition, diff)
 		}
 	}
 }

@@ -73,40 +73,6 @@ func TestShortFormMeansTheSameAsTheFlags(t *testing.T) {
 	}
 }
 
-// The printed long form replaces the short one without changing any object, and so any record.
-func TestLongFormGivesTheSameRelease(t *testing.T) {
-	umbrella := chartDir(t, "spokedns")
-	for _, example := range []string{"spoke", "dynamic-dns", "own-names"} {
-		path := filepath.Join(stack.Root(), "charts", "spokedns", "examples", example+".yaml")
-		short := render(t, umbrella, path)
-		var values map[string]map[string]any
-		if err := yaml.Unmarshal([]byte(readFile(t, path)), &values); err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range []string{"zones", "backend", "customIP", "hosts"} {
-			delete(values["webhook"], name)
-		}
-		rest, err := yaml.Marshal(values)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		printed := get[corev1.ConfigMap](short, "ConfigMap", "edge-webhook").Data["long-form"]
-		long := render(t, umbrella, valuesFile(t, string(rest))+","+valuesFile(t, printed))
-		if diff := cmp.Diff(short.kinds(), long.kinds()); diff != "" {
-			t.Fatalf("%s: %s", example, diff)
-		}
-		for i, object := range short.objects {
-			if data, isConfigMap := object.Object["data"].(map[string]any); isConfigMap {
-				delete(data, "long-form")
-			}
-			if diff := cmp.Diff(object.Object, long.objects[i].Object); diff != "" {
-				t.Errorf("%s, %s: %s", example, short.kinds()[i], diff)
-			}
-		}
-	}
-}
-
 // Each backend reads its credential from the mounted Secret, and the program accepts that setting.
 func TestSecretNameMountsTheCredential(t *testing.T) {
 	program := stack.WebhookProgram(t)
@@ -136,10 +102,12 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 	const growing = shortValues + "backend: {route53: {}}\ncustomIP: wan\nconfig: {views: {default: "
 	const view = "config: {views: {a: {zones: [a.example], backend: {coredns: {}}}"
 	for values, want := range map[string]string{
-		shortValues + view + "}}": "config.views: must not be combined with the short form (zones)",
-		"ttl: 1m\n" + view + "}}": "config.views: must not be combined with the short form (ttl)",
-		"backend: {coredns: {}}":  "zones: must be the zones to publish into",
-		shortValues:               "backend: must be a DNS service",
+		"ttl: 1m\n" + view + "}}":                        "zones: must be the zones to publish into",
+		shortValues + "backend: {route53: {}}\npublish:": "publish",
+		shortValues + "backend: {coredns: {}}\nconfig: {views: {b: {backend: {route53: {}}}}}": "backend.coredns: must be in config.views",
+		shortValues + "config: {views: {b: {backend: {route53: {}}, customIP: hub}}}":          `config.views.b.customIP: "hub": must be`,
+		"backend: {coredns: {}}": "zones: must be the zones to publish into",
+		shortValues:              "backend: must be a DNS service",
 		view + ", b: {zones: [b.example], backend: {coredns: {}}}}}": "config.views.b.backend.coredns: must be the backend of only one view",
 		view + ", b: {zones: [b.example], backend: {route53: {}}}}}": "externalDNS.txtOwnerId: must be",
 
@@ -163,8 +131,8 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 		shortValues + "backend: {cloudflare: {}}":                             "backend.cloudflare.secretName: must be the name of a Secret",
 		shortValues + "backend: {cloudflare: {secretName: a, proxied: true}}": "into providers.cloudflare.args",
 
-		growing + "{zones: [a.example]}}}":    "config.views.default.zones: must not be combined with the short form",
-		growing + "{ttl: 1m}}}\nttl: 2m":      "config.views.default.ttl: 1m: must not be combined with the value ttl",
+		growing + "{zones: [a.example]}}}":    "config.views.default.zones: must not be combined with the top-level values",
+		growing + "{ttl: 1m}}}\nttl: 2m":      "config.views.default.ttl: must not be combined with the top-level values",
 		growing + "{rules: {action: drop}}}}": "must be a list of rules",
 		growing + "{rules: [drop]}}}":         `rules[0]: "drop": must be a rule`,
 

@@ -7,12 +7,15 @@
 //	externalDNS.registry: {enum: [txt, noop]}
 //
 // Each entry has the path of a value, and keywords of JSON Schema. The keyword kubernetes names a type of Kubernetes' API,
-// or a list of them ("[]EnvVar"), whose schema the value must then match.
+// or a list of them ("[]EnvVar"), whose schema the value must then match. An entry with a description is a top-level value without a
+// default. Helm removes a key with a default if users leave it empty, whereas the schema refuses this one.
 package chartdoc
 
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -50,6 +53,12 @@ func Parse(source, constraintsSource []byte) ([]Value, error) {
 		return nil, errors.New("want one mapping")
 	}
 	values, err := parse("", document.Content[0], keywords)
+	for _, path := range slices.Sorted(maps.Keys(keywords)) {
+		help, isDescribed := keywords[path]["description"].(string)
+		if isDescribed && !strings.Contains(path, ".") {
+			values = append(values, Value{Path: path, Help: help, Default: &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}, Keywords: keywords[path]})
+		}
+	}
 	return values, errors.Join(err, keywords.checkPaths(values))
 }
 

@@ -51,15 +51,15 @@ func (f *File) isMeantToBePublic(v View) bool {
 	return v.Name == "public" && !isPrivate && (!mayBeLocal || !local.IsLocal())
 }
 
-// leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The short form asks for them
-// with a fixed address as customIP, whose excluded ingress classes keep their addresses.
+// leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The top-level view asks for
+// them with a fixed address as customIP, whose excluded ingress classes keep their addresses.
 func (f *File) leavesAddressesOpen(v View) bool {
 	exemptsClass := func(r policy.Rule) bool { return r.Action == policy.Keep && len(r.Match.IngressClasses) > 0 }
 	if !slices.ContainsFunc(v.Rules, exemptsClass) {
 		return v.Addresses == nil
 	}
 	last := v.Rules[len(v.Rules)-1]
-	rewritesAllOthers := last.Match.MatchesEverything() && last.Target == classicTarget && f.hasFixedAddress(last.Target)
+	rewritesAllOthers := last.Match.MatchesEverything() && last.Target == defaultTarget && f.hasFixedAddress(last.Target)
 	return v.Addresses == nil && !rewritesAllOthers
 }
 

@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/setting"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
 
 // Classic is the configuration by flags, without a file: one view with one backend, which publishes a custom address for all names except
@@ -47,57 +45,20 @@ func (t *TTL) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Names of the target and the view that File creates.
-const (
-	classicTarget = "custom-ip"
-	classicView   = "default"
-)
-
-// wanKeyword is the value of CustomIP that selects the site's public address.
-const wanKeyword = "wan"
-
-// File returns the configuration. It keeps the addresses of the excluded ingress classes, drops internal Services, and rewrites all other
-// addresses. settings configures the selected backend. Errors contain the names of the flags.
+// File returns the configuration. settings configures the selected backend. Errors contain the names of the flags.
 func (c Classic) File(settings Settings) (*File, error) {
-	view := View{
-		View:    policy.View{Name: classicView, Zones: c.zones(), TTL: time.Duration(c.CustomTTL)},
-		Backend: Section{Kind: c.Backend, Settings: settings},
+	selection := Selection{
+		CustomIP: nonEmpty(c.CustomIP), Hosts: nonEmpty(c.Hosts), ExcludeIngressClasses: append([]string{}, nonEmpty(c.ExcludeIngressClasses)...),
 	}
-	f := &File{Options: Defaults(), Names: policy.Names{Exclusive: c.ExclusiveNames}}
-	hosts := nonEmpty(c.Hosts)
-	if addresses := nonEmpty(c.CustomIP); len(addresses) > 0 {
-		f.Targets = tree.Targets{classicTarget: customTarget(addresses)}
-		if classes := nonEmpty(c.ExcludeIngressClasses); len(classes) > 0 {
-			view.Rules = append(view.Rules, policy.Rule{
-				Name: "own-address", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep,
-			})
-		}
-		if len(hosts) > 0 {
-			view.Rules = append(view.Rules, policy.Rule{
-				Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: classicTarget, EvenWithoutObject: true,
-			})
-		}
-		view.Rules = append(view.Rules,
-			policy.Rule{Name: "internal", Match: policy.Match{Internal: new(true)}, Action: policy.Drop},
-			policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: c.KeepAliases},
-		)
-	} else if len(hosts) > 0 {
-		return f, &setting.Error{Field: "--custom-ip-host", Value: strings.Join(hosts, ","), Want: "requires --custom-ip, their address"}
-	}
-	f.Views = []View{view}
+	f := &File{Options: Defaults(), Names: policy.Names{Exclusive: c.ExclusiveNames}, Views: []View{{
+		View:      policy.View{Name: defaultView, Zones: c.zones(), TTL: time.Duration(c.CustomTTL)},
+		Selection: selection,
+		Backend:   Section{Kind: c.Backend, Settings: settings},
+	}}}
+	e := &expansion{file: f, isStated: func(string) bool { return false }, keepAliases: c.KeepAliases}
+	e.run()
 	f.restrictPublicViews()
-	return f, flagErrors(f.Validate(), c.Backend, view.Rules)
-}
-
-// customTarget returns the target for the values of CustomIP.
-func customTarget(addresses []string) tree.Target {
-	if len(addresses) > 1 || !strings.EqualFold(addresses[0], wanKeyword) {
-		return tree.Target{Static: addresses}
-	}
-	site := &tree.WANIP{Families: []string{"ipv4"}, Detect: &tree.Detect{}} // the webhook cannot detect an IPv6 address
-	setting.Defaults(site)
-	setting.Defaults(site.Detect)
-	return tree.Target{WANIP: site}
+	return f, flagErrors(errors.Join(append(e.errs, f.Validate())...), c.Backend, spellingBy(e.aliases))
 }
 
 // zones returns the configured zones, or RecordNameRoot in each of them.
@@ -112,22 +73,21 @@ func (c Classic) zones() []string {
 }
 
 // flagErrors replaces the fields in errors by the names of the flags.
-func flagErrors(err error, kind string, rules []policy.Rule) error {
-	hostsRule := slices.IndexFunc(rules, func(r policy.Rule) bool { return r.EvenWithoutObject })
+func flagErrors(err error, kind string, inFile setting.Spelling) error {
 	prefixes := []struct{ field, flag string }{
 		{"views[0].backend." + kind, "--" + kind},
 		{"views[0].zones", "--zone"},
 		{"views[0].ttl", "--custom-ttl"},
-		{"views[0].rules[0].match.ingressClasses", "--exclude-ingress-class"},
-		{"views[0].rules[" + strconv.Itoa(hostsRule) + "].match.hosts", "--custom-ip-host"},
-		{"targets." + classicTarget + ".static", "--custom-ip"},
+		{"views[0].excludeIngressClasses", "--exclude-ingress-class"},
+		{"views[0].hosts", "--custom-ip-host"},
+		{"views[0].customIP", "--custom-ip"},
 	}
 	var out []error
 	for _, e := range settingErrors(err) {
 		named := *e
 		for _, p := range prefixes {
-			if within(e.Field, p.field) {
-				named.Field = p.flag + FlagSuffix(e.Field[len(p.field):])
+			if field := inFile.Of(e.Field); within(field, p.field) {
+				named.Field = p.flag + FlagSuffix(field[len(p.field):])
 				break
 			}
 		}

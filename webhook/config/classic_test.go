@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 func TestClassicEqualsItsFile(t *testing.T) {
@@ -119,7 +121,7 @@ targets:
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(want, got); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(policy.Rule{}, "Origin")); diff != "" {
 				t.Errorf("(-file +file-less):\n%s", diff)
 			}
 		})

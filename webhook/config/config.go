@@ -37,7 +37,7 @@ type File struct {
 	Filters   policy.Filters   `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated so that the objects that they exclude have no effect. The chart sets them."`
 	Options   `yaml:",inline"`
 
-	// Spelling is how messages name these settings. It is nil for a file that the user wrote.
+	// Spelling is how messages name these settings. It is nil if the user wrote all of them in a file.
 	Spelling setting.Spelling `yaml:"-"`
 	// IsForAnotherPod means that the chart has written the file for a pod with other flags of external-dns, or with other zones.
 	IsForAnotherPod bool `yaml:"-"`
@@ -46,15 +46,16 @@ type File struct {
 // View is one audience, with its zones, its rules and the backend for its records.
 type View struct {
 	policy.View  `yaml:",inline"`
+	Selection    `yaml:",inline"`
 	ZonesFrom    *zonesource.From         `yaml:"zonesFrom" help:"DNSZone objects that bring more zones to this view, without a restart; {} for all of them."`
 	DomainFilter *zonesource.DomainFilter `yaml:"domainFilter" help:"The only names that this view reads and changes; {} for all. Without zones and zonesFrom, the backends route53, azuredns and clouddns find the zones that it selects."`
 	Backend      Section                  `yaml:"backend" help:"DNS service that has the zones: one key, the kind of backend, with its settings below."`
 }
 
-// Where tells users where the settings of the view are. The chart has the same place for the view of its short form.
+// Where tells users where the settings of the view are. The chart has the same place for its top-level view.
 func (v View) Where() string {
 	places := "in the chart: webhook.config.views." + v.Name
-	if v.Name == classicView {
+	if v.Name == defaultView {
 		places += "; without a file: create one with --print-config"
 	}
 	return "in the view (" + places + ")"
@@ -177,11 +178,11 @@ func isAnySet(values []string) bool {
 // Decode decodes and validates a configuration. It returns Mistakes with all unknown settings and invalid values, in which name is the
 // name of the file. If src is not valid YAML, that is the only Mistake.
 func Decode(name string, src []byte, kinds Kinds) (*File, error) {
-	return decodeFile(name, src, kinds, func(*File) setting.Spelling { return nil })
+	return decodeFile(name, src, kinds, func(*File) []alias { return nil })
 }
 
-// decodeFile implements Decode. spellingOf gets the file before it is validated.
-func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) setting.Spelling) (*File, error) {
+// decodeFile implements Decode. aliasesOf says how the settings of the file are written in its source.
+func decodeFile(name string, src []byte, kinds Kinds, aliasesOf func(*File) []alias) (*File, error) {
 	if len(src) > maxSize {
 		return nil, fmt.Errorf("%s: %d bytes are too much for a configuration; at most %d are read", name, len(src), maxSize)
 	}
@@ -205,9 +206,11 @@ func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) set
 		ast.Walk(d, tree) // collects the anchors
 		d.value("", tree, reflect.ValueOf(f).Elem())
 	}
-	f.Spelling = spellingOf(f)
+	e := &expansion{file: f, isStated: func(path string) bool { return d.places[path] != nil }, keepAliases: true}
+	e.run()
+	f.Spelling = spellingBy(e.aliases, aliasesOf(f))
 	f.restrictPublicViews()
-	if err := d.mistakes(name, f); err != nil {
+	if err := d.mistakes(name, e, spellingBy(aliasesOf(f))); err != nil {
 		return nil, err
 	}
 	return f, nil

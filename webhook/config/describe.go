@@ -43,7 +43,11 @@ func (f *File) describeRules(rules []policy.Rule) string {
 	unmatched := "everything" // the objects that no earlier rule has matched
 	for i, r := range rules {
 		objects := cmp.Or(describeMatch(r.Match), unmatched)
-		fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, objects, f.describeOutcome(r), nameSuffix(r))
+		place := fmt.Sprintf("%d.", i+1)
+		if r.Origin != "" {
+			place, r.Name = "- ", r.Origin
+		}
+		fmt.Fprintf(&b, "  %s %s: %s%s\n", place, objects, f.describeOutcome(r), nameSuffix(r))
 		unmatched = "everything else"
 	}
 	endsWithCatchAll := len(rules) > 0 && describeMatch(rules[len(rules)-1].Match) == ""

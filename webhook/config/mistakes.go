@@ -79,9 +79,10 @@ type decodeFailure struct {
 }
 
 // mistakes merges the errors of decoding and validation. It skips validation errors of fields that could not be decoded, because they would
-// report the same mistake twice.
-func (d *decoder) mistakes(name string, f *File) error {
+// report the same mistake twice. ofFile spells the settings as they were before the expansion.
+func (d *decoder) mistakes(name string, expanded *expansion, ofFile setting.Spelling) error {
 	var out Mistakes
+	f, inFile := expanded.file, spellingBy(expanded.aliases)
 	add := func(pos *token.Position, e *setting.Error) {
 		m := &Mistake{Setting: e, File: name}
 		if pos != nil {
@@ -92,13 +93,16 @@ func (d *decoder) mistakes(name string, f *File) error {
 	}
 	for _, w := range d.failures {
 		e := &setting.Error{Field: w.field, Value: w.value, Want: w.want}
-		add(w.pos, settingErrors(f.Spelling.Apply(e))[0])
+		add(w.pos, settingErrors(ofFile.Apply(e))[0])
+	}
+	for _, e := range settingErrors(ofFile.Apply(errors.Join(expanded.errs...))) {
+		add(d.positionOf(e.Field), e)
 	}
 
 	seemsUnreached := d.seeminglyUnreachedRules(f.Views)
 	for _, e := range settingErrors(f.Validate()) {
-		if !d.isUndecoded(e.Field) && !seemsUnreached[e.Field] {
-			add(d.positionOf(e.Field), e)
+		if field := inFile.Of(e.Field); !d.isUndecoded(field) && !seemsUnreached[e.Field] {
+			add(d.positionOf(field), e)
 		}
 	}
 	if len(out) == 0 {

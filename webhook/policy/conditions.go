@@ -21,6 +21,9 @@ func (c Config) selections() []ruleedit.Rule {
 			// Messages count rules as decisions do. A path only follows if users have written the rule elsewhere, as in the chart's values.
 			inFile := fmt.Sprintf("views[%d].rules[%d].", i, j)
 			path := fmt.Sprintf("rule %d of view %s: %s", j+1, v.Name, strings.TrimPrefix(c.Spelling.Of(inFile+"match"), inFile))
+			if r.Origin != "" {
+				path = c.Spelling.Of(inFile + "match")
+			}
 			all = append(all, ruleedit.Rule{View: v.Name, Action: string(r.Action), Conditions: conditionsOf(r.Match), Index: j, Path: path})
 		}
 	}

@@ -1,7 +1,9 @@
 package policy
 
 import (
+	"cmp"
 	"errors"
+	"strconv"
 	"strings"
 	"time"
 
@@ -51,7 +53,13 @@ type Rule struct {
 	// These fields are omitted from JSON if they are false, so that they do not change the stored fingerprints of other configurations.
 	EvenWithoutObject bool `yaml:"evenWithoutObject" json:",omitempty" help:"also publish the names in match.hosts if no object requests them; only with rewrite"`
 	KeepAliases       bool `yaml:"keepAliases" json:",omitempty" help:"keep the public addresses of a DNSEndpoint, and the CNAME of a DNSEndpoint or an ExternalName Service that points outside the view's zones; only with rewrite"`
+
+	// Origin is the setting that implies the rule, such as "publish[0]". It is "" if users have written the rule at this position.
+	Origin string `yaml:"-" json:"-"`
 }
+
+// RuleLabel returns how messages name the rule with an index and an Origin.
+func RuleLabel(index int, origin string) string { return cmp.Or(origin, "rule "+strconv.Itoa(index+1)) }
 
 // Share defines how a name is shared with other clusters.
 type Share struct {

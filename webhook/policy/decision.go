@@ -2,7 +2,6 @@ package policy
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -16,6 +15,7 @@ type Decision struct {
 	Action Action         // Rewrite, Keep, Drop or Hold
 	Rule   int            // index of the view's rule that decided; otherwise NoRule, Override, Refused, NoAddress or Implied
 	Name   string         // name of that rule, if it has one
+	Origin string         // see Rule.Origin
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
 	Detail *Detail        // further messages for users; nil for most hosts
@@ -117,8 +117,8 @@ func (d *Decision) Outcome() string {
 	case d.Rule == NoRule:
 		what += ", no rule matches"
 	default:
-		what += " by rule " + strconv.Itoa(d.Rule+1) // --check also counts from 1
-		if d.Name != "" {
+		what += " by " + RuleLabel(d.Rule, d.Origin)
+		if d.Name != "" && d.Origin == "" {
 			what += " (" + d.Name + ")"
 		}
 	}

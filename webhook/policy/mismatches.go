@@ -19,14 +19,15 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 		if r.View != view {
 			continue
 		}
+		label := RuleLabel(r.Index, p.view(view).rules[r.Index].origin)
 		if selects(r, req, host) {
 			if Action(r.Action) == Drop && len(r.Conditions) > 0 {
-				reasons = append(reasons, fmt.Sprintf("rule %d drops %s: it matches %s", r.Index+1, c.Ref, describeMatch(r)))
+				reasons = append(reasons, fmt.Sprintf("%s drops %s: it matches %s", label, c.Ref, describeMatch(r)))
 			}
 			break
 		}
 		field, why := mismatch(r, req, host)
-		switch reason := fmt.Sprintf("rule %d does not match %s: %s", r.Index+1, c.Ref, why); {
+		switch reason := fmt.Sprintf("%s does not match %s: %s", label, c.Ref, why); {
 		case Action(r.Action) == Drop:
 		case isOfOtherKinds(field, req):
 			forOtherKinds = append(forOtherKinds, reason)

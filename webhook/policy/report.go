@@ -24,7 +24,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	case slices.Contains([]int{Refused, Override, NoAddress, Implied}, decided.winner.rank):
 		out.Rule = decided.winner.rank // no rule has decided, so Rule gets this negative constant instead of an index
 	case decided.winner.rule != nil:
-		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name
+		out.Rule, out.Name, out.Origin = decided.winner.rule.index, decided.winner.rule.name, decided.winner.rule.origin
 	}
 
 	if decided.action == Rewrite {

@@ -36,6 +36,7 @@ type view struct {
 type rule struct {
 	index  int
 	name   string
+	origin string
 	action Action
 	answer *answer // the values for Rewrite
 	ttl    endpoint.TTL
@@ -124,6 +125,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 	out := rule{
 		index:              index,
 		name:               r.Name,
+		origin:             r.Origin,
 		action:             r.Action,
 		answer:             targets[r.Target],
 		ttl:                seconds(r.TTL),

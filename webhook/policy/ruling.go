@@ -34,7 +34,7 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 	if current.action == Drop {
 		d := Decision{Host: req.host.name, Action: Drop, Rule: current.rank, Claims: []*claim.Claim{req.claim}}
 		if current.rule != nil {
-			d.Name = current.rule.name
+			d.Name, d.Origin = current.rule.name, current.rule.origin
 		}
 		reason := "it is not to be published in this view any more: " + d.Outcome()
 		return retention.Ruling{Result: retention.Excluded, Ground: retention.Dropped, Reason: reason}

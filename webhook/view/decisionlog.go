@@ -182,6 +182,7 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 		h.add(d.Outcome())
 	}
 	maphash.WriteComparable(&h.Hash, d.Rule)
+	maphash.WriteComparable(&h.Hash, d.Origin)
 	if d.Detail == nil {
 		return h
 	}

@@ -272,7 +272,7 @@ data:
       - action: drop
       zones:
       - example.org
-    # checksum/startup: 981a4a54df4d174f
+    # checksum/startup: 4430e5f5861c884f
 ---
 # This role also owns the DNSNames, so Kubernetes deletes them with it.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -486,7 +486,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         kubectl.kubernetes.io/default-container: webhook
-        checksum/startup: "981a4a54df4d174f"
+        checksum/startup: "4430e5f5861c884f"
     spec:
       serviceAccountName: spokedns-webhook
       enableServiceLinks: false
@@ -518,7 +518,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
-            - {name: STARTUP_CHECKSUM, value: "981a4a54df4d174f"}
+            - {name: STARTUP_CHECKSUM, value: "4430e5f5861c884f"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

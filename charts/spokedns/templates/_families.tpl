@@ -1,10 +1,10 @@
 {{- /* Warns if only one of ipcontroller and customIP: wan has IPv6. Turning on the other would publish addresses in an upgrade. */ -}}
 {{- define "spokedns.families" -}}
 {{- $values := .Subcharts.webhook.Values -}}
-{{- $site := (get ($values.config.targets | default dict) "custom-ip" | default dict).wanIP -}}
-{{- if and $values.customIP ($site).families -}}
+{{- $site := (get ($values.config.targets | default dict) "custom-ip" | default dict).wanIP | default dict -}}
+{{- if include "webhook.isWAN" $values -}}
 {{- $isOn := ne (((.Values.ipcontroller).ipv6).mode | default "off") "off" -}}
-{{- $isPublished := has "ipv6" $site.families -}}
+{{- $isPublished := has "ipv6" ($site.families | default list) -}}
 {{- if and (or $isOn $isPublished) (not (and $isOn .Values.install.ipcontroller)) (not $site.namespace) }}
 WARNING: IPv6 needs install.ipcontroller: true and an ipcontroller.ipv6.mode, such as echo (docs/wan-ip.md#ipv6), unless another release runs ipcontroller.
 {{- end -}}

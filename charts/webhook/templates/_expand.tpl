@@ -2,26 +2,28 @@
 Replaces the abbreviations in the values with what they stand for, so that all other templates read only config, secrets, providers and
 externalDNS. Every file of this chart calls it first, and only the first call has an effect. It adds these entries to the chart's context:
 
-  .longForm      the values that replace the short form, as YAML; empty without the short form
   .coreDNS       zones and forward of the view with backend coredns; empty without one
   .dryRunCauses  the values that ask for a dry run, as text; empty without one
 */ -}}
 {{- define "webhook.expand" -}}
-{{- if not (hasKey . "longForm") -}}
+{{- if not (hasKey . "coreDNS") -}}
 {{- include "webhook.rejectMisplaced" . -}}
 {{- $_ := set .Values "config" (deepCopy (.Values.config | default dict)) -}}
 {{- $_ := set .Values "externalDNS" (deepCopy .Values.externalDNS) -}}
 {{- include "webhook.omitReplacedProviders" . -}}
 {{- $_ := set . "coreDNS" dict -}}
-{{- $_ := set . "longForm" (include "webhook.expandShortForm" .) -}}
+{{- $hasDefault := include "webhook.addDefaultView" . -}}
 {{- include "webhook.expandDryRun" . -}}
 {{- $count := 0 -}}
 {{- $isMap := kindIs "map" .Values.config.views -}}
 {{- range $key, $view := .Values.config.views -}}
 {{- if kindIs "map" $view -}}
 {{- $count = add1 $count -}}
-{{- $at := ternary "" (printf (ternary "config.views.%v." "config.views[%v]." $isMap) $key) (not (empty $.longForm)) -}}
+{{- $path := printf (ternary "config.views.%v" "config.views[%v]" $isMap) $key -}}
+{{- $at := ternary "" (print $path ".") (and (not (empty $hasDefault)) (eq (toString $key) "default")) -}}
 {{- include "webhook.omitReplacedBackend" $view -}}
+{{- include "webhook.inherit" (dict "root" $ "view" $view) -}}
+{{- include "webhook.checkView" (dict "root" $ "view" $view "at" $at "path" $path) -}}
 {{- include "webhook.expandCoreDNS" (dict "root" $ "view" $view "at" $at) -}}
 {{- include "webhook.expandCloudflare" (dict "root" $ "view" $view "at" $at) -}}
 {{- include "webhook.expandSecretName" (dict "root" $ "view" $view "at" $at) -}}

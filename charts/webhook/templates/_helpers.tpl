@@ -279,7 +279,7 @@ namespace: {{ . | quote }}
 {{- /* The webhook's configuration file. */ -}}
 {{- define "webhook.config" -}}
 {{- if not .Values.config -}}
-{{- fail "config: must be the webhook's configuration, unless you set zones and backend (docs/policy.md#the-short-form)" -}}
+{{- fail "config: must be the webhook's configuration, unless you set zones and backend (docs/policy.md)" -}}
 {{- end -}}
 {{- $ownership := include "webhook.ownership" . | fromYaml -}}
 {{- $defaults := dict "kubernetes" (include "webhook.kubernetes" . | fromJson) -}}
@@ -301,7 +301,7 @@ namespace: {{ . | quote }}
 {{- $own := dict "externalDNS" $ownership -}}
 {{- if .Values.drain -}}
 {{- /* All records are to be deleted, without delay. */ -}}
-{{- range $config.views -}}{{- range .rules -}}{{- $_ := unset . "evenWithoutObject" -}}{{- end -}}{{- end -}}
+{{- range $config.views -}}{{- $_ := unset . "hosts" -}}{{- range .rules -}}{{- $_ := unset . "evenWithoutObject" -}}{{- end -}}{{- end -}}
 {{- $_ := set $own "rails" (dict "maxDeleteShare" 1 "deleteAfter" "0s" "keepAddresses" "0s") -}}
 {{- if include "webhook.knowsFilters" . -}}
 {{- $_ := set $own "externalDNSFilters" (dict "labelFilter" "dns.spokedns.io/drain,!dns.spokedns.io/drain") -}}
@@ -481,14 +481,14 @@ eks.amazonaws.com/role-arn: {{ . }}
 
 {{- /* "true" if a target detects the site's address itself. */ -}}
 {{- define "webhook.detects" -}}
-{{- range (.Values.config).targets -}}
+{{- range include "webhook.targets" . | fromJson -}}
 {{- if hasKey ((.).wanIP | default dict) "detect" -}}true{{- end -}}
 {{- end -}}
 {{- end }}
 
 {{- /* "true" if a target is the site's address, which the webhook updates regardless of external-dns's policy. */ -}}
 {{- define "webhook.moves" -}}
-{{- range (.Values.config).targets -}}
+{{- range include "webhook.targets" . | fromJson -}}
 {{- if hasKey (. | default dict) "wanIP" -}}true{{- end -}}
 {{- end -}}
 {{- end }}

@@ -17,8 +17,13 @@ Then restart the pod, because Kubernetes may otherwise wait for minutes:
 {{- range $kind, $settings := .backend -}}{{- $_ := set $backends $kind true -}}{{- end -}}
 {{- with (.backend).chain -}}{{- $chains = append $chains (.provider | default "url") -}}{{- end -}}
 {{- end -}}
-{{- if and .longForm (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) .Values.excludeIngressClasses (not (contains "name: own-address" .longForm)) }}
-WARNING: excludeIngressClasses has no effect, because it only exempts classes from the rewrite of all other names to customIP. Remove it. A rule can keep a class out of the zones (docs/policy.md#add-a-rule-or-a-setting).
+{{- $excludes := false -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
+{{- $last := last (.rules | default (list dict)) -}}
+{{- $excludes = or $excludes (and .customIP (or $last.match (eq (toString ($last.action | default "rewrite")) "rewrite"))) -}}
+{{- end -}}
+{{- if and (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) .Values.excludeIngressClasses (not $excludes) }}
+WARNING: excludeIngressClasses has no effect, because it only exempts classes from the rewrite to customIP. Remove it, and list the classes to publish in publish (docs/policy.md).
 {{- end -}}
 {{- $static := (get (.Values.config.targets | default dict) "custom-ip" | default dict).static -}}
 {{- if and .Values.customIP $static (ne (join "," $static) (join "," .Values.customIP | nospace | splitList "," | compact | join ",")) }}

@@ -85,6 +85,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- /* "true" if a rule publishes objects that have no address. */ -}}
 {{- define "webhook.includesWithoutAddress" -}}
 {{- range include "webhook.views" . | fromJsonArray -}}
+{{- if and .customIP .publish -}}true{{- end -}}
 {{- range .rules -}}
 {{- if .evenWithoutAddress -}}true{{- end -}}
 {{- end -}}

@@ -1,7 +1,7 @@
 {{- /* The checksum of the settings that require a new pod. */ -}}
 {{- define "webhook.startup" -}}
 {{- $config := include "webhook.config" . | fromYaml -}}
-{{- $settings := dict -}}
+{{- $settings := dict "withoutAddress" (not (empty (include "webhook.includesWithoutAddress" .))) -}}
 {{- range .Files.Get "files/startup.yaml" | fromYamlArray -}}
 {{- $found := include "webhook.valuesAt" (dict "config" $config "path" .path) | fromJsonArray -}}
 {{- if .onlyUse -}}

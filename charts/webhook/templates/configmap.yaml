@@ -15,7 +15,3 @@ data:
   Corefile: |
     {{- include "webhook.corefile" . | trim | nindent 4 }}
   {{- end }}
-  {{- with .longForm }}
-  long-form: |
-    {{- . | nindent 4 }}
-  {{- end }}

@@ -116,7 +116,7 @@ spec:
         - ipBlock: {cidr: {{ $network | quote }}}
     {{- end }}
     {{- end }}
-    {{- range $name, $target := (.Values.config).targets }}
+    {{- range $name, $target := include "webhook.targets" . | fromJson }}
     {{- with $target.check }}
     # The addresses of target {{ $name }}.
     - ports:

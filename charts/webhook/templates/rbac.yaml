@@ -143,7 +143,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-dns
 subjects:
   - {{ $subject }}
 {{- end }}
-{{- range $target, $settings := (.Values.config).targets }}
+{{- range $target, $settings := include "webhook.targets" . | fromJson }}
 {{- $read := dict }}
 {{- /* wanIP: {} is a target, too. */}}
 {{- if hasKey ($settings | default dict) "wanIP" }}

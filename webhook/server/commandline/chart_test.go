@@ -35,24 +35,25 @@ func twoViews(more string) string {
 }
 
 func TestMessagesNameTheValuesOfTheChart(t *testing.T) {
-	const shortForm = `
-targets: {custom-ip: {static: [%s]}}
+	const topLevel = `
 views:
 - name: default
+  customIP: %s
   zones: [%s]
   backend: {memory: {}}
   rules:
   - {match: {namespaces: [%q]}, action: drop}
-  - {name: own-address, match: {ingressClasses: [%q]}, action: keep}
-  - {action: rewrite, target: %s}`
+  - {action: rewrite, target: %[5]s}
+  excludeIngressClasses: [%[4]q]`
 	short := func(address, zone, namespace, class, target string) string {
-		return fmt.Sprintf(shortForm, address, zone, namespace, class, target)
+		return fmt.Sprintf(topLevel, address, zone, namespace, class, target)
 	}
 	const address, zone, target = "203.0.113.10", "example.org", "custom-ip"
 	const sameServer = `zones: [example.org], backend: {rfc2136: {servers: ["ns:53"]}}`
 
 	for want, content := range map[string]string{
 		`config.views.public.rules[0].action: "kepe"`:        twoViews("rules: [{action: kepe}]"),
+		`config.views.public.publish[0].hosts[0]: "a b"`:     twoViews("publish: [{hosts: [a b]}]"),
 		`config.views.public.rule: `:                         twoViews("rule: []"),
 		`config.views.public.rules[0].share: requires`:       twoViews("rules: [{action: keep, share: true}]"),
 		`config.views.public.rules[0].match.kinds[0]: "pot"`: twoViews("rules: [{match: {kinds: [pot]}, action: drop}]"),

@@ -1,0 +1,216 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/setting"
+	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/policy/tree"
+)
+
+// Selection says which names a view publishes, and with which address. Decoding replaces it with the rules and the target that it implies.
+type Selection struct {
+	Publish               []policy.Match `yaml:"publish" help:"The only objects whose names are published, each like the match of a rule; [] for none. Default: all."`
+	CustomIP              CustomIP       `yaml:"customIP" help:"What to publish instead of the objects' addresses: an IPv4 address, an IPv6 address, both, a host name, the name of a target, or wan for the site's changing public IPv4 address."`
+	Hosts                 []string       `yaml:"hosts" help:"Names that get customIP although no object requests them."`
+	ExcludeIngressClasses []string       `yaml:"excludeIngressClasses" help:"Classes that do not get customIP, unless publish names them. Without publish, they keep their own addresses. Default: nginx-internal."`
+}
+
+// CustomIP is the addresses of a view's names, a host name, the name of a target, or wanKeyword.
+type CustomIP []string
+
+// SetWord parses a value without a list.
+func (c *CustomIP) SetWord(text string) error {
+	*c = CustomIP{text}
+	return nil
+}
+
+const (
+	wanKeyword    = "wan"       // the value of CustomIP for the site's public address
+	defaultView   = "default"   // that of the flags, and of the chart's top-level values
+	defaultTarget = "custom-ip" // that of its CustomIP
+)
+
+// expansion replaces the Selection of each view of a file.
+type expansion struct {
+	file        *File
+	isStated    func(path string) bool // whether the file has a setting
+	keepAliases bool
+
+	aliases []alias // from the generated settings to the written ones
+	errs    setting.Errors
+}
+
+func (e *expansion) run() {
+	for i := range e.file.Views {
+		v, path := &e.file.Views[i], fmt.Sprintf("views[%d]", i)
+		rewrite := policy.Rule{Action: policy.Keep}
+		if target := e.addTarget(v, path); target != "" {
+			rewrite = policy.Rule{Action: policy.Rewrite, Target: target, KeepAliases: e.keepAliases}
+		} else if len(v.Hosts) > 0 {
+			e.errs.Add(path+".customIP", "", "must be the address of the hosts "+strings.Join(v.Hosts, ", ")+", or wan")
+		}
+		if v.Publish == nil && e.isStated(path+".publish") { // as when all entries are commented out
+			e.errs.Add(path+".publish", "", "must be a list: [] publishes no name, and without the key, all are published")
+		}
+		for j := range v.Rules {
+			if r := &v.Rules[j]; r.Action == policy.Rewrite && r.Target == "" {
+				r.Target, r.KeepAliases = rewrite.Target, r.KeepAliases || rewrite.KeepAliases && !e.isStated(rulePath(path, j)+".keepAliases")
+			}
+		}
+		if v.ExcludeIngressClasses == nil {
+			v.ExcludeIngressClasses = []string{"nginx-internal"}
+		}
+		switch rules := (&ruleList{e, v, path}); {
+		case v.Publish != nil:
+			rules.addForPublish(rewrite)
+		case rewrite.Target != "":
+			rules.addForAllNames(rewrite)
+		}
+		v.Selection = Selection{}
+	}
+}
+
+// addTarget returns the target for the CustomIP of a view, or "". The file can have further settings for a target that this adds.
+func (e *expansion) addTarget(v *View, path string) string {
+	values := nonEmpty(strings.Split(strings.Join(v.CustomIP, ","), ","))
+	if len(values) == 0 {
+		return ""
+	}
+	isWAN := len(values) == 1 && strings.EqualFold(values[0], wanKeyword)
+	if _, isTarget := e.file.Targets[values[0]]; isTarget && len(values) == 1 && !isWAN {
+		return values[0]
+	}
+
+	name := defaultTarget
+	if v.Name != defaultView {
+		name += "-" + v.Name
+	}
+	target, at := e.file.Targets[name], "targets."+name
+	if isWAN {
+		if target.WANIP == nil {
+			target.WANIP = &tree.WANIP{}
+			setting.Defaults(target.WANIP)
+		}
+		if !e.isStated(at + ".wanIP.families") {
+			target.WANIP.Families = []string{"ipv4"} // the webhook cannot detect an IPv6 address
+		}
+		if target.WANIP.Detect == nil {
+			target.WANIP.Detect = &tree.Detect{}
+			setting.Defaults(target.WANIP.Detect)
+		}
+	} else if len(target.Static) == 0 {
+		target.Static = values
+		e.aliases = append(e.aliases, alias{at + ".static", path + ".customIP", dropSubpaths})
+	}
+	if !e.isStated(at) {
+		e.aliases = append(e.aliases, alias{at, path + ".customIP", dropSubpaths})
+	}
+	if e.file.Targets == nil {
+		e.file.Targets = tree.Targets{}
+	}
+	e.file.Targets[name] = target
+	return name
+}
+
+func rulePath(view string, index int) string { return fmt.Sprintf("%s.rules[%d]", view, index) }
+
+// ruleList appends generated rules to those of a view.
+type ruleList struct {
+	*expansion
+	view *View
+	path string
+}
+
+// add appends a rule that comes from a setting of the view.
+func (l *ruleList) add(origin string, r policy.Rule) {
+	l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.view.Rules)), l.path + "." + origin, dropSubpaths})
+	r.Origin = origin
+	l.view.Rules = append(l.view.Rules, r)
+}
+
+func (l *ruleList) addHosts(target string) {
+	if hosts := l.view.Hosts; len(hosts) > 0 && target != "" {
+		l.add("hosts", policy.Rule{
+			Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: target, EvenWithoutObject: true,
+		})
+	}
+}
+
+// addForAllNames rewrites all names, except those of the excluded classes and of internal Services. A last rule of the view without a
+// match replaces that rewrite. The names and the order of these rules are part of stored fingerprints.
+func (l *ruleList) addForAllNames(rewrite policy.Rule) {
+	v, last, own := l.view, rewrite, len(l.view.Rules)
+	endsWithCatchAll := own > 0 && v.Rules[own-1].Match.MatchesEverything()
+	if endsWithCatchAll {
+		last, v.Rules = v.Rules[own-1], v.Rules[:own-1]
+	}
+	if last.Action == policy.Rewrite && len(v.ExcludeIngressClasses) > 0 {
+		l.add("excludeIngressClasses", policy.Rule{
+			Name: "own-address", Match: policy.Match{IngressClasses: v.ExcludeIngressClasses}, Action: policy.Keep,
+		})
+	}
+	l.addHosts(rewrite.Target)
+	if last.Action == policy.Rewrite {
+		l.add("customIP", policy.Rule{Name: "internal", Match: policy.Match{Internal: new(true)}, Action: policy.Drop})
+	}
+	if !endsWithCatchAll {
+		last.Name = "everything"
+		l.add("customIP", last)
+		return
+	}
+	l.aliases = append(l.aliases, alias{rulePath(l.path, len(v.Rules)), rulePath(l.path, own-1), keepSubpaths})
+	last.Origin = policy.RuleLabel(own-1, "")
+	v.Rules = append(v.Rules, last)
+}
+
+// addForPublish gives the objects in Publish an outcome, and drops all others.
+func (l *ruleList) addForPublish(outcome policy.Rule) {
+	v, rewrites := l.view, outcome.Target != ""
+	outcome.EvenWithoutAddress = rewrites && l.file.Kubernetes.Enabled && !l.file.Targets.UsesOwn(outcome.Target)
+	addEntry := func(i int) {
+		r, origin := outcome, fmt.Sprintf("publish[%d]", i)
+		r.Match = withImpliedLimits(v.Publish[i], rewrites)
+		l.aliases = append(l.aliases, alias{rulePath(l.path, len(v.Rules)) + ".match", l.path + "." + origin, keepSubpaths})
+		l.add(origin, r)
+	}
+
+	l.addHosts(outcome.Target)
+	var withAnyClass []int
+	for i, m := range v.Publish {
+		if namesClasses := len(m.IngressClasses) > 0 && !strings.Contains(strings.Join(m.IngressClasses, ""), "*"); namesClasses || !rewrites {
+			addEntry(i)
+		} else {
+			withAnyClass = append(withAnyClass, i)
+		}
+	}
+	if len(withAnyClass) > 0 && len(v.ExcludeIngressClasses) > 0 {
+		l.add("excludeIngressClasses", policy.Rule{Match: policy.Match{IngressClasses: v.ExcludeIngressClasses}, Action: policy.Drop})
+	}
+	for _, i := range withAnyClass {
+		addEntry(i)
+	}
+	l.add("publish", policy.Rule{Action: policy.Drop})
+
+	if rewrites && v.Addresses == nil {
+		v.Addresses = policy.OnlyPublic()
+		if slices.ContainsFunc(l.file.Targets[outcome.Target].Traits().Values, privateip.IsText) {
+			v.Addresses = append(v.Addresses, "private")
+		}
+	}
+}
+
+// withImpliedLimits returns a match that only has wildcards if it says so. With a rewrite, the same applies to internal Services.
+func withImpliedLimits(m policy.Match, rewrites bool) policy.Match {
+	if m.Wildcard == nil {
+		m.Wildcard = new(false)
+	}
+	canMatchServices := len(m.IngressClasses)+len(m.GatewayClasses)+len(m.Gateways) == 0
+	if m.Internal == nil && rewrites && canMatchServices {
+		m.Internal = new(false)
+	}
+	return m
+}
