@@ -81,6 +81,15 @@ func validateHostPattern(text string) error {
 // literalStar begins an entry of Grant.Hosts that only matches the wildcard itself, and not the names below it.
 const literalStar = `\*`
 
+// ParseHosts returns the pattern for a text in the form of Grant.Hosts, but without a placeholder.
+func ParseHosts(text string) (pattern.Pattern, error) {
+	if strings.Contains(text, "{{") {
+		return pattern.Pattern{}, errHostGlob
+	}
+	const noNamespace = ""
+	return hostsOf(text, noNamespace)
+}
+
 // hostsOf returns the pattern for an entry of Grant.Hosts in a namespace.
 func hostsOf(text, namespace string) (pattern.Pattern, error) {
 	text = pattern.In(namespace, text)

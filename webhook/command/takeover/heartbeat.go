@@ -35,14 +35,24 @@ func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			last := share.ReadZone(zone, listed, registry, nil).Installations()[t.fromOwner]
+			shared := share.ReadZone(zone, listed, registry, nil)
+			last := shared.Installations()[t.fromOwner]
 			if last.Record() != nil {
 				hasNames := slices.ContainsFunc(owners.Of(listed, registry), func(o owners.Owned) bool { return o.Owner == t.fromOwner })
-				all = append(all, heartbeat{last, view, zone, hasNames})
+				all = append(all, heartbeat{last, view, zone, hasNames || t.leavesSharedNames(shared)})
 			}
 		}
 	}
 	return all, nil
+}
+
+// leavesSharedNames reports whether the other owner may share names in a zone that the user has not selected.
+func (t *takeover) leavesSharedNames(zone *share.Zone) bool {
+	if t.selected.isAll() {
+		return false
+	}
+	removals, err := zone.Remove(t.fromOwner, func(string) bool { return false }) // only plans the removals
+	return err != nil || slices.ContainsFunc(removals, func(r share.Removal) bool { return !t.selected.has(r.Host) })
 }
 
 // checkNotRunning returns an error if the other owner has a recent heartbeat in any zone. With isStopped, the user has confirmed that

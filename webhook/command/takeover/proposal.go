@@ -27,7 +27,7 @@ type proposal struct {
 
 // propose finds the changes. It prints the deletions, and the names that are left.
 func (t *takeover) propose(ctx context.Context, opts *flags, stdout io.Writer) (*proposal, error) {
-	names, changes, err := adoption.Find(ctx, t.Session, t.fromOwner, opts.SkipUnowned)
+	names, changes, err := adoption.Find(ctx, t.Session, t.fromOwner, opts.SkipUnowned, t.selected.patterns...)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,11 @@ func (t *takeover) propose(ctx context.Context, opts *flags, stdout io.Writer) (
 func canTake(n adoption.Name) bool { return n.Left == "" }
 
 func (t *takeover) showNothingToDo(stdout io.Writer) {
-	fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
+	if t.selected.isAll() {
+		fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
+	} else { // the reason for each name is already printed
+		fmt.Fprintln(stdout, "No names to take over.")
+	}
 	if t.fromOwner != "" {
 		fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", t.fromOwner)
 	}

@@ -49,6 +49,7 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 			if err != nil {
 				return nil, err
 			}
+			s.removals = slices.DeleteFunc(s.removals, func(r share.Removal) bool { return !t.selected.has(r.Host) })
 			if len(s.removals) == 0 {
 				continue
 			}

@@ -28,7 +28,7 @@ import (
 const about = `Let external-dns own existing records that were created manually, by a script or
 by another tool.
 
-    spokedns takeover
+    spokedns takeover shop.example.org '*.shop.example.org'
     spokedns takeover --config=views.yaml --like=deployment/external-dns -n dns
 
 The first runs in the pod of the installed release, and the second here.
@@ -39,10 +39,18 @@ has no owner. Its values are kept until external-dns's next synchronization. The
 command first shows the changes, and writes nothing without a yes. Flags of
 external-dns follow after --. Flags of the webhook are accepted, too.
 
+With names or patterns, the command changes only these. If one of them matches
+nothing, it writes nothing.
+
 If a cluster was removed, or its external-dns has a new owner ID, use
 --from-owner=ID to take its names, too. From names that several clusters share,
 its records are removed. If an object here requests such a name, they become
 this cluster's own. With --delete-unrequested, its other names are deleted.`
+
+// arguments are the positional arguments of takeover.
+type arguments struct {
+	Names []string `arg:"" optional:"" name:"name" sep:"none" help:"Take only these host names. * matches any characters, and with a backslash before it only the wildcard itself. Default: all names."`
+}
 
 // flags are the flags of takeover in addition to those of the webhook.
 type flags struct {
@@ -59,6 +67,7 @@ type flags struct {
 type takeover struct {
 	*dryrun.Session
 	fromOwner string // another owner ID whose names are taken, too; "" for none
+	selected  selection
 	log       *slog.Logger
 
 	zoneNames [][]string // by the index of the view
@@ -66,14 +75,18 @@ type takeover struct {
 
 // Run runs the command. It writes only after the user has confirmed.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	opts := &flags{}
+	opts, given := &flags{}, &arguments{}
 	ownArgs, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "spokedns takeover", About: about, Flags: opts, Version: version}
+	command := commandline.Command{Name: "spokedns takeover", About: about, Flags: opts, Arguments: given, Version: version}
 	in, err := commandline.Parse(command, ownArgs, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
 	if err := opts.checkCombination(); err != nil {
+		return err
+	}
+	selected, err := parseSelection(given.Names)
+	if err != nil {
 		return err
 	}
 	webhookPod, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
@@ -85,7 +98,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 
 	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags}
-	return opts.runHere(ctx, settings, stdin, stdout, stderr)
+	return opts.runHere(ctx, settings, selected, stdin, stdout, stderr)
 }
 
 // checkCombination returns an error if a flag requires another one.
@@ -100,7 +113,9 @@ func (opts *flags) checkCombination() error {
 }
 
 // runHere finds and shows the changes in this process, and makes them after the confirmation.
-func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin io.Reader, stdout, stderr io.Writer) error {
+func (opts *flags) runHere(
+	ctx context.Context, settings *dryrun.Settings, selected selection, stdin io.Reader, stdout, stderr io.Writer,
+) error {
 	givenFlags := settings.Flags // UseFlagsOf adds others
 	if err := settings.ReadRelease(opts.Like); err != nil {
 		return err
@@ -126,13 +141,16 @@ func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin
 	}
 	defer session.Stop()
 
-	t := &takeover{Session: session, fromOwner: opts.FromOwner, log: settings.Log}
+	t := &takeover{Session: session, fromOwner: opts.FromOwner, selected: selected, log: settings.Log}
 	p, err := t.propose(readCtx, opts, stdout)
 	if err != nil {
 		return err
 	}
 	if !externaldns.HasFlag(settings.Flags, "source") && t.lacksObjects(p) {
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
+	}
+	if err := t.checkSelection(p, opts, stdout); err != nil {
+		return err
 	}
 	if p.taken+len(p.shared)+len(p.deletions) == 0 {
 		t.showNothingToDo(stdout)

@@ -68,7 +68,7 @@ func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, inde
 	deleted := map[backend.Key]bool{} // a record occurs in owned once for each of its ownership records
 	for _, o := range owned {
 		host := o.Record.Name
-		if o.Owner != t.fromOwner || !t.isUnrequested(viewName, zone, host) {
+		if o.Owner != t.fromOwner || !t.selected.has(host) || !t.isUnrequested(viewName, zone, host) {
 			continue
 		}
 		if why := t.whyKept(o, index.Owners(viewName, host)); why != "" {
@@ -136,7 +136,7 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 	if err := started.Synchronize(ctx); err != nil {
 		return err
 	}
-	again := &takeover{Session: started, fromOwner: t.fromOwner}
+	again := &takeover{Session: started, fromOwner: t.fromOwner, selected: t.selected}
 	current, err := again.findUnrequested(ctx, time.Now(), io.Discard)
 	if err == nil && !reflect.DeepEqual(current, confirmed) {
 		err = errors.New("objects or records have changed meanwhile: run this command again")

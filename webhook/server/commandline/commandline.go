@@ -59,6 +59,7 @@ type Predict func(*config.File) immediate.Prediction
 type Command struct {
 	Name, About string
 	Flags       any
+	Arguments   any    // a struct with the positional arguments; nil for none
 	Version     string // of this program
 }
 
@@ -107,6 +108,13 @@ func NewParser(c Command, stdout, stderr io.Writer) (*Invocation, *program.Parse
 	)
 	if err != nil {
 		return nil, nil, err
+	}
+	if c.Arguments != nil { // kong.Embed ignores positional arguments
+		arguments, err := kong.New(c.Arguments)
+		if err != nil {
+			return nil, nil, err
+		}
+		p.Model.Positional = arguments.Model.Positional
 	}
 	p.Model.HelpFlag.Group = &kong.Group{Key: "Configuration", Title: "Configuration"}
 	rank := func(f *kong.Flag) int {

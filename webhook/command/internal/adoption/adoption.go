@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 
 	"github.com/spokedns/spokedns/internal/ownership"
+	"github.com/spokedns/spokedns/internal/pattern"
 	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -20,8 +21,8 @@ import (
 )
 
 // Find returns the requested names that external-dns does not own, and the changes that take ownership of them. from is another owner ID
-// whose names can be taken. With onlyFrom, only that owner's names are considered.
-func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
+// whose names can be taken. With onlyFrom, only that owner's names are considered. With hosts, only the names that match one of them are.
+func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool, hosts ...pattern.Pattern) ([]Name, *plan.Changes, error) {
 	zones, statesByView, err := synchronize(ctx, s)
 	if err != nil {
 		return nil, nil, err
@@ -29,6 +30,9 @@ func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool) ([
 	candidates := findCandidates(s, zones, statesByView, from)
 	if onlyFrom {
 		candidates = zones.onlyOwnedBy(candidates, from)
+	}
+	if len(hosts) > 0 {
+		candidates = slices.DeleteFunc(candidates, func(n Name) bool { return !pattern.Any(hosts, n.Host) })
 	}
 	changes, err := changesToAdopt(ctx, s, zones, candidates, from)
 	return candidates, changes, err
