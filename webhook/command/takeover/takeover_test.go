@@ -80,6 +80,35 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 	}
 }
 
+// A leftover ownership record would keep external-dns from creating the name again after its deletion.
+func TestTakeoverDeletesOwnershipRecordsWithAFormerPrefix(t *testing.T) {
+	const (
+		zone  = "$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns\nwww A 10.0.0.1\n"
+		ofOwn = " TXT heritage=external-dns,external-dns/owner=default,external-dns/resource=ingress/shop/"
+		www   = "old.a-www" + ofOwn + "shop\n"
+	)
+	for _, c := range []struct{ name, records, args, changed string }{
+		{"without --from-owner", www, "", "a-www old.a-www"},
+		{"from the own ID", www, "--from-owner=default", "a-www old.a-www"},
+		{
+			"beside another owner", www + "blue.a-www TXT heritage=external-dns,external-dns/owner=blue\n", "--from-owner=blue",
+			"a-www blue.a-www old.a-www",
+		},
+		{"from no prefix", "a-www" + ofOwn + "shop\n", "-- --txt-prefix=new.", "a-www new.a-www"},
+		{"not of another name", www + "api A 10.0.0.2\nold.a-api" + ofOwn + "api\n", "--from-owner=default", "a-www old.a-www"},
+		{"beside a manual record", www + "www MX 1 mail\n", "", "a-www old.a-www"},
+		{"not with the current prefix", www + "cname-www" + ofOwn + "shop\n", "", "a-www old.a-www"},
+		{"not of another instance's object", "old.a-www" + ofOwn + "other\n", "", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			changed, output, err := runOn(t, zone+c.records, shop, strings.Fields(c.args)...)
+			if got := strings.Join(changed, " "); err != nil || got != c.changed {
+				t.Errorf("it changes %q, want %q:\n%s", got, c.changed, output)
+			}
+		})
+	}
+}
+
 // Another owner may publish the name while the command waits for the confirmation.
 func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
 	const (

@@ -65,7 +65,8 @@ func (z *Zones) onlyOwnedBy(candidates []Name, ownerID string) []Name {
 	return slices.DeleteFunc(candidates, func(n Name) bool { return !slices.Contains(z.Owners(n.View, n.Host), ownerID) })
 }
 
-// changesToAdopt returns the changes that write external-dns's ownership records for the candidates, and delete those of the former owner.
+// changesToAdopt returns the changes that write external-dns's ownership records for the candidates, and delete their former ones:
+// those of the former owner, and its own with another prefix.
 func changesToAdopt(ctx context.Context, s *dryrun.Session, zones *Zones, candidates []Name, fromOwner string) (*plan.Changes, error) {
 	var taken []*endpoint.Endpoint
 	for _, candidate := range candidates {
@@ -75,8 +76,10 @@ func changesToAdopt(ctx context.Context, s *dryrun.Session, zones *Zones, candid
 	}
 	ownershipRecords, err := s.ExternalDNS.OwnershipRecords(ctx, taken)
 	changes := zones.Changes(ownershipRecords)
-	if fromOwner != s.ExternalDNS.OwnerID() {
-		changes.Delete = zones.superseded(taken, ownershipRecords, fromOwner)
+	own := s.ExternalDNS.OwnerID()
+	changes.Delete = slices.DeleteFunc(zones.superseded(taken, ownershipRecords, own), zones.hasConfiguredName)
+	if fromOwner != own {
+		changes.Delete = append(changes.Delete, zones.superseded(taken, ownershipRecords, fromOwner)...)
 	}
 	return changes, err
 }

@@ -28,6 +28,7 @@ type Name struct {
 
 // Zones contains the records of all views, as external-dns receives them.
 type Zones struct {
+	configured       ownername.Format
 	viewOf           func(setID string) string
 	recordTypes      map[viewHost][]string // the types of the records
 	owners           map[viewHost][]owner
@@ -47,6 +48,7 @@ type owner struct {
 // Read indexes the records that external-dns receives. viewOf returns the view of a set identifier.
 func Read(records []*endpoint.Endpoint, configured ownername.Format, viewOf func(setID string) string) *Zones {
 	z := &Zones{
+		configured:       configured,
 		viewOf:           viewOf,
 		recordTypes:      map[viewHost][]string{},
 		owners:           map[viewHost][]owner{},
@@ -210,6 +212,14 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 		}
 	}
 	return all
+}
+
+// hasConfiguredName reports whether an ownership record has the current prefix, in any format that external-dns has used. external-dns
+// maintains such a record itself, and an older release may still need it.
+func (z *Zones) hasConfiguredName(e *endpoint.Endpoint) bool {
+	return slices.ContainsFunc(z.matches[z.ownershipRecords[e.Key()]], func(m ownername.Match) bool {
+		return m.Form == ownername.AsConfigured || z.configured.Name(m.Host, m.Type) == e.DNSName
+	})
 }
 
 // recordsAt returns the existing records of a host that an ownership record with a set identifier and a type in its name describes.
