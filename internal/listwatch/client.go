@@ -43,6 +43,7 @@ type Client struct {
 func New(cfg *rest.Config) (*Client, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Timeout = 0 // a client timeout would also end watches; each request has a timeout of its own
+	cfg.Wrap(WaitingTransport)
 	httpClient, err := rest.HTTPClientFor(cfg)
 	if err != nil {
 		return nil, err
@@ -60,6 +61,8 @@ type Refusal struct {
 	Message string
 	// IsTerminating is true if an object cannot be created because its namespace is being deleted.
 	IsTerminating bool
+	// RetryAfter is the pause that the server asks for with status 429, or 0.
+	RetryAfter time.Duration
 }
 
 // Error returns the server's message.
@@ -262,11 +265,13 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	if err != nil {
 		return nil, err
 	}
-	return nil, refusal(resp.StatusCode, body)
+	refused := refusal(resp.StatusCode, body)
+	refused.RetryAfter, _ = retryAfter(resp)
+	return nil, refused
 }
 
 // refusal returns the error for a response with a Status object. If there is none, it quotes the beginning of the body.
-func refusal(code int, body []byte) error {
+func refusal(code int, body []byte) *Refusal {
 	var status struct {
 		Message string `json:"message"`
 		Code    int    `json:"code"`
@@ -275,5 +280,6 @@ func refusal(code int, body []byte) error {
 		status.Message = string(bytes.TrimSpace(body[:min(len(body), maxQuoted)]))
 	}
 	code = cmp.Or(code, status.Code)
-	return &Refusal{code, cmp.Or(status.Message, http.StatusText(code)), bytes.Contains(body, []byte(`"NamespaceTerminating"`))}
+	isTerminating := bytes.Contains(body, []byte(`"NamespaceTerminating"`))
+	return &Refusal{Code: code, Message: cmp.Or(status.Message, http.StatusText(code)), IsTerminating: isTerminating}
 }

@@ -2,6 +2,7 @@ package listwatch
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -24,13 +25,13 @@ type Following struct {
 	// when the server has accepted the request, because all changes are received from then on.
 	Watch func(ctx context.Context, version string, opened func()) (string, error)
 	// Failed is called with the error of each failed attempt. brief is true if the last successful watch ended less than Patience ago. After
-	// status 401 or 403, Follow lists all objects again.
+	// status 401 or 403, Follow lists all objects again. Before the first watch, status 429 only counts as a failure after Patience.
 	Failed func(err error, brief bool)
 }
 
 // Follow lists all objects, then watches them, until the context ends. It retries failed attempts.
 func Follow(ctx context.Context, f Following) {
-	state := follower{Following: f}
+	state := follower{Following: f, started: time.Now()}
 	backoff := sleep.Doubling(firstRetry, LastRetry)
 	for ctx.Err() == nil {
 		isList := state.needsList()
@@ -51,6 +52,9 @@ func Follow(ctx context.Context, f Following) {
 		}
 		if err != nil || watchEndedAtOnce {
 			pause := backoff.Step()
+			if refused, isRefused := errors.AsType[*Refusal](err); isRefused {
+				pause = max(pause, min(refused.RetryAfter, LastRetry))
+			}
 			Wait(ctx, pause+sleep.Jitter(ctx, pause/2)) // simulations cannot seed the jitter of the backoff
 		}
 	}
@@ -60,6 +64,7 @@ func Follow(ctx context.Context, f Following) {
 type follower struct {
 	Following
 	version   string    // from which to watch; empty if the objects must be listed first
+	started   time.Time // when Follow was called
 	connected time.Time // when a watch was last known to be open; zero before the first one
 }
 
@@ -83,6 +88,10 @@ func (f *follower) listOrWatch(ctx context.Context) (err error) {
 func (f *follower) handleError(err error) {
 	if Refused(err, http.StatusGone) { // not a failure: the server no longer has the changes since that version
 		f.version = ""
+		return
+	}
+	// The first watch of a new CRD is refused until the server has filled its cache.
+	if Refused(err, http.StatusTooManyRequests) && f.connected.IsZero() && time.Since(f.started) < Patience {
 		return
 	}
 	brief := !f.connected.IsZero() && time.Since(f.connected) < Patience

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/internal/listwatch"
 )
 
 // serveRouteGroups serves the RouteGroups of a cluster on the loopback interface until ctx ends, and returns how to read them. The linked
@@ -30,7 +32,7 @@ func serveRouteGroups(ctx context.Context, cluster *rest.Config) (*rest.Config, 
 		return nil, err
 	}
 	proxy := &httputil.ReverseProxy{
-		Transport: transport,
+		Transport: listwatch.WaitingTransport(transport),
 		ErrorLog:  slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the source reports the status
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(apiServer)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/internal/election"
+	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/command/internal/pages"
 )
 
@@ -76,6 +77,8 @@ func (c *Connection) askThroughProxy(q Query, namespace string, to proxyTarget) 
 	if err != nil {
 		return nil, err
 	}
+	cfg = rest.CopyConfig(cfg)
+	cfg.Wrap(listwatch.WaitingTransport)
 	client, err := rest.HTTPClientFor(cfg)
 	if err != nil {
 		return nil, err
