@@ -156,7 +156,7 @@ func (opts *flags) simulate(
 	}
 	planned, err := settings.Start(ctx, f)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, explainSecret(settings, err)
 	}
 	p, err := opts.preview(ctx, planned, oldZones)
 	if err == nil {
@@ -164,7 +164,7 @@ func (opts *flags) simulate(
 	}
 	if err != nil {
 		planned.Stop()
-		return nil, nil, err
+		return nil, nil, adviseOnZones(settings, err)
 	}
 
 	p.Notes = slices.Concat(old.errors, manifestMessages.Notes, settings.Notes, p.Notes)

@@ -158,6 +158,23 @@ func (r *Release) ProviderFlags() map[string][]string {
 	return flags
 }
 
+// SecretWithFileIn returns the name of a Secret of the pod if a message has the path of one of its files, or else "".
+func (r *Release) SecretWithFileIn(message string) string {
+	if r.ExternalDNS == nil {
+		return ""
+	}
+	pod := r.ExternalDNS.Pod
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		for _, mount := range c.VolumeMounts {
+			i := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.Secret != nil })
+			if i >= 0 && strings.Contains(message, path.Clean(mount.MountPath)+"/") {
+				return pod.Volumes[i].Secret.SecretName
+			}
+		}
+	}
+	return ""
+}
+
 // PathInVolume returns where a file of a container is in the volume of a mount, and whether it is in that volume at all.
 func PathInVolume(mount corev1.VolumeMount, file string) (_ string, isMounted bool) {
 	// With the slashes, only whole path elements match.
