@@ -110,7 +110,7 @@ CONTEXT   :=
 NAMESPACE := dns
 RELEASE   := dns
 .PHONY: deploy
-deploy: ## Push the images that your values need, install or upgrade the chart, and run doctor (needs helm and kubectl)
+deploy: ## Push or load the images that your values need, install or upgrade the chart, and run doctor (needs helm and kubectl)
 ## VALUES="a.yaml b.yaml"; CONTEXT=name: of kubectl; NAMESPACE=dns; RELEASE=dns
 ## REGISTRY=host/path: instead of that in the values; ARCH=arm64: instead of those of the pods' nodes
 	@[ -e bin/deploy ] || echo 'The first start compiles the installer, which takes about two minutes.'

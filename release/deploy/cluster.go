@@ -84,8 +84,5 @@ func (c cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(out), &list)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("the nodes' architectures are unknown (you can set ARCH=amd64 instead): %w", err)
-	}
-	return list.Items, nil
+	return list.Items, err
 }

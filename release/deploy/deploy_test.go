@@ -85,7 +85,7 @@ func TestDoctorTestsThePermissionToWriteInANewImage(t *testing.T) {
 
 func TestEachProgramCanGetATag(t *testing.T) {
 	want, err := images.Programs(checkout.Root())
-	if got := slices.Sorted(maps.Keys(tagTemplates())); err != nil || !slices.Equal(got, want) {
+	if got := slices.Sorted(maps.Keys(tagKeys())); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q: %v", got, want, err)
 	}
 }
@@ -103,8 +103,8 @@ func TestTheLastRegistryApplies(t *testing.T) {
 	}{
 		{"", []string{first, second, "webhook: {}"}, "second.test/dns <nil>"},
 		{"given.test", []string{first}, "given.test <nil>"},
-		{"", []string{""}, "must be a registry"},
-		{"", []string{"global: {spokednsRegistry: " + images.Registry + "}"}, "only an example"},
+		{"", []string{""}, images.Registry + " <nil>"},
+		{"", []string{"global: {spokednsRegistry: " + images.Registry + "}"}, images.Registry + " <nil>"},
 		{"https://given.test", []string{first}, "without https://"},
 		{"", []string{first + "\nwebhook: {config: {}, config: {}}"}, `line 2: mapping key "config" already defined`},
 		{"", []string{first + "\nwebhook: &a {replicas: 1}\nipcontroller: {<<: *a, replicas: 2}"}, "first.test/dns <nil>"},

@@ -1,4 +1,5 @@
-// Command deploy implements `make deploy`: it pushes the images that some values need, installs or upgrades the chart, and runs doctor.
+// Command deploy implements `make deploy`: it pushes or loads the images that some values need, installs or upgrades the chart, and runs
+// doctor.
 package main
 
 import (
@@ -68,11 +69,9 @@ func run(ctx context.Context, o options) error {
 	if build.Source, err = images.SourceOf(ctx, root, os.Getenv); err != nil {
 		return err
 	}
-	var nodes []corev1.Node
-	if len(build.Architectures) == 0 {
-		if nodes, err = c.nodes(ctx); err != nil {
-			return err
-		}
+	nodes, local, err := inspectNodes(ctx, c, build)
+	if err != nil {
+		return err
 	}
 	r := release{cluster: c, name: o.release, chart: filepath.Join(root, "charts", "spokedns"), values: values}
 	rendered, err := r.render(ctx)
@@ -87,12 +86,15 @@ func run(ctx context.Context, o options) error {
 	if len(build.Architectures) == 0 {
 		build.Architectures = architecturesFor(objects.podsWith(values.registry), nodes)
 	}
+	if err := checkPullPolicy(objects.pods); err != nil {
+		return err
+	}
 	if _, err := output(r.helm(ctx, "list", "--short")); err != nil {
 		return fmt.Errorf("kubectl's context does not let Helm read its releases: %w", err)
 	}
 	c.announceMissing(ctx, os.Stdout, objects, values)
 
-	tag, err := push(ctx, build)
+	tag, err := deliver(ctx, build, local)
 	if err != nil {
 		return err
 	}
@@ -100,7 +102,34 @@ func run(ctx context.Context, o options) error {
 	if err := r.install(ctx, rendered.crds(), tagValues(build.Programs, tag)); err != nil {
 		return err
 	}
+	defer r.printNextUpgrade(os.Stdout, build.Programs, tag) // also if doctor finds a mistake in the values
 	return check(ctx, r, build)
+}
+
+// inspectNodes returns the nodes if the build depends on them. Without a registry, it also returns how they get the images.
+func inspectNodes(ctx context.Context, c cluster, build images.Options) (nodes []corev1.Node, local *localCluster, err error) {
+	hasRegistry := build.Registry != images.Registry
+	if hasRegistry && len(build.Architectures) > 0 {
+		return nil, nil, nil
+	}
+	nodes, err = c.nodes(ctx)
+	switch {
+	case err != nil && hasRegistry:
+		err = fmt.Errorf("the nodes' architectures are unknown (you can set ARCH=amd64 instead): %w", err)
+	case err != nil:
+		err = fmt.Errorf("without a registry in REGISTRY or global.spokednsRegistry, the nodes must be readable: %w", err)
+	case !hasRegistry:
+		local, err = localClusterOf(nodes, thisComputer(), archiveIn(build.Dir))
+	}
+	return nodes, local, err
+}
+
+// deliver builds the images, makes them available to the nodes, and returns their tag. local is nil if there is a registry.
+func deliver(ctx context.Context, build images.Options, local *localCluster) (string, error) {
+	if local == nil {
+		return push(ctx, build)
+	}
+	return local.load(ctx, build, os.Stdout, func() bool { return awaitEnter(ctx, os.Stdin) })
 }
 
 func heading(format string, args ...any) { fmt.Printf("\033[1m==> "+format+"\033[0m\n", args...) }

@@ -19,7 +19,7 @@ const separator = "\n---\n"
 // programs returns the programs whose images the objects expect in a registry, with the charts' default tag. The values of joining
 // clusters name an image without its tag.
 func (m manifests) programs(registry, defaultTag string) (programs []string) {
-	for _, program := range slices.Sorted(maps.Keys(tagTemplates())) {
+	for _, program := range slices.Sorted(maps.Keys(tagKeys())) {
 		image := regexp.QuoteMeta(registry+"/"+program) + "(:" + regexp.QuoteMeta(defaultTag) + ")?"
 		if regexp.MustCompile(`[\s"']` + image + `($|[^\w.:@/-])`).MatchString(string(m)) {
 			programs = append(programs, program)

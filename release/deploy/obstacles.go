@@ -55,6 +55,8 @@ func (p plan) pullAdvice(image, message string) string {
 	switch {
 	case !strings.HasPrefix(image, p.registry+"/"):
 		return ""
+	case p.registry == images.Registry:
+		return "\nThe node lacks the image. Deploy again to load it, or set REGISTRY (docs/install.md#without-a-registry)."
 	case strings.Contains(message, "no match for platform"), strings.Contains(message, "no image found in"): // containerd and CRI-O
 		return "\nSet ARCH=\"amd64 arm64\", and deploy again."
 	}

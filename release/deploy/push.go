@@ -41,11 +41,15 @@ func push(ctx context.Context, build images.Options) (string, error) {
 	}
 	build.Architectures = slices.Compact(slices.Sorted(slices.Values(build.Architectures)))
 
-	heading("images of %s for %s", strings.Join(build.Programs, ", "), strings.Join(build.Architectures, ", "))
-	fmt.Println("The first build for an architecture takes about five minutes on two cores, and later ones seconds.")
-	built, err := images.Build(ctx, build)
+	built, err := buildImages(ctx, build)
 	if err != nil {
 		return "", err
 	}
 	return destination.PushBuild(ctx, built, build.Source.Version, []string{build.Source.Release}, os.Stdout)
+}
+
+func buildImages(ctx context.Context, build images.Options) ([]images.Image, error) {
+	heading("images of %s for %s", strings.Join(build.Programs, ", "), strings.Join(build.Architectures, ", "))
+	fmt.Println("The first build for an architecture takes about five minutes on two cores, and later ones seconds.")
+	return images.Build(ctx, build)
 }

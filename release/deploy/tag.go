@@ -2,13 +2,13 @@ package main
 
 import "strings"
 
-// tagTemplates returns, for each program, the values that give its image the tag TAG.
-func tagTemplates() map[string]string {
-	return map[string]string{
-		"webhook":        "webhook: {image: {tag: TAG}}\n",
-		"ipcontroller":   "ipcontroller: {image: {tag: TAG}}\n",
-		"zonecontroller": "zonecontroller: {image: {tag: TAG}}\n",
-		"corednsconfig":  "corednsconfig: {image: {tag: TAG}}\ncentralDNS: {setup: {image: {tag: TAG}}}\n",
+// tagKeys returns, for each program, the values that are the tag of its image.
+func tagKeys() map[string][]string {
+	return map[string][]string{
+		"webhook":        {"webhook.image.tag"},
+		"ipcontroller":   {"ipcontroller.image.tag"},
+		"zonecontroller": {"zonecontroller.image.tag"},
+		"corednsconfig":  {"corednsconfig.image.tag", "centralDNS.setup.image.tag"},
 	}
 }
 
@@ -16,7 +16,25 @@ func tagTemplates() map[string]string {
 func tagValues(programs []string, tag string) string {
 	var values strings.Builder
 	for _, program := range programs {
-		values.WriteString(strings.ReplaceAll(tagTemplates()[program], "TAG", tag))
+		for _, key := range tagKeys()[program] {
+			values.WriteString(strings.ReplaceAll(key, ".", ": {") + ": " + tag + strings.Repeat("}", strings.Count(key, ".")) + "\n")
+		}
 	}
 	return values.String()
+}
+
+// noteTags records which tags a file of the user sets.
+func (v userValues) noteTags(file map[string]any) {
+	for _, keys := range tagKeys() {
+		for _, key := range keys {
+			var value any = file
+			for name := range strings.SplitSeq(key, ".") {
+				parent, _ := value.(map[string]any)
+				value = parent[name]
+			}
+			if value != nil {
+				v.tags[key] = true
+			}
+		}
+	}
 }

@@ -18,11 +18,12 @@ type userValues struct {
 	files    []string
 	registry string
 	texts    map[string]bool // all keys and values in the files
+	tags     map[string]bool // the keys of the images' tags that the files set
 }
 
-// readValues reads the files. Without a given registry, it takes that of the last file that has one.
+// readValues reads the files. Without a given registry, it takes that of the last file that has one, or else the example.
 func readValues(files []string, givenRegistry string) (userValues, error) {
-	v := userValues{files: files, texts: map[string]bool{}}
+	v := userValues{files: files, texts: map[string]bool{}, tags: map[string]bool{}}
 	if len(files) == 0 {
 		return v, errors.New("VALUES is not set: must be your values files, such as a copy of charts/spokedns/examples/quickstart.yaml")
 	}
@@ -32,18 +33,16 @@ func readValues(files []string, givenRegistry string) (userValues, error) {
 			return v, fmt.Errorf("VALUES: %w", err)
 		}
 		var tree yaml.Node
-		var parsed struct{ Global map[string]any }
+		var parsed map[string]any
 		if err := cmp.Or(yaml.Unmarshal(text, &tree), v.scan(&tree), helmyaml.Unmarshal(text, &parsed)); err != nil {
 			return v, fmt.Errorf("VALUES: %s: %w", file, err)
 		}
-		inFile, _ := parsed.Global["spokednsRegistry"].(string)
+		v.noteTags(parsed)
+		global, _ := parsed["global"].(map[string]any)
+		inFile, _ := global["spokednsRegistry"].(string)
 		v.registry = cmp.Or(inFile, v.registry)
 	}
 	v.registry = strings.TrimSuffix(cmp.Or(givenRegistry, v.registry, images.Registry), "/")
-	if v.registry == images.Registry {
-		return v, errors.New("REGISTRY, or global.spokednsRegistry in your values, must be a registry from which your cluster can pull; " +
-			images.Registry + " is only an example")
-	}
 	return v, images.CheckRegistry(v.registry)
 }
 

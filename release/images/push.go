@@ -27,10 +27,15 @@ var errTagIsTaken = errors.New("the tag keeps its image")
 func (d Destination) PushBuild(ctx context.Context, built []Image, version string, otherTags []string, log io.Writer) (string, error) {
 	own := tagOf(version, built)
 	for _, image := range built {
-		if err := d.Push(ctx, image, own); err != nil {
+		existed, err := d.pushIfMissing(ctx, image, own)
+		switch {
+		case err != nil:
 			return "", err
+		case existed:
+			fmt.Fprintln(log, "the registry already has", d.Ref(image.Program, own))
+		default:
+			fmt.Fprintln(log, "pushed", d.Ref(image.Program, own))
 		}
-		fmt.Fprintln(log, "pushed", d.Ref(image.Program, own))
 		for _, tag := range otherTags {
 			switch err := d.Push(ctx, image, tag); {
 			case errors.Is(err, errTagIsTaken):
@@ -61,25 +66,31 @@ func (d Destination) Ref(program, tag string) string { return d.registry + "/" +
 // Push pushes an image with one tag. It does not replace a release, because nodes that have its image do not fetch another one with the
 // same tag.
 func (d Destination) Push(ctx context.Context, image Image, tag string) error {
+	_, err := d.pushIfMissing(ctx, image, tag)
+	return err
+}
+
+// pushIfMissing is Push, and also reports whether the tag had this image before.
+func (d Destination) pushIfMissing(ctx context.Context, image Image, tag string) (existed bool, _ error) {
 	r, ref := d.repositories[image.Program], d.Ref(image.Program, tag)
 	options, err := r.options(ctx)
 	if err != nil {
-		return err
+		return false, err
 	}
 	existing, err := pushed(r.Tag(tag), options)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if existing != nil {
 		if existing.Digest == image.Digest {
-			return nil
+			return true, nil
 		}
 		version, err := versionOf(existing)
 		if err != nil {
-			return fmt.Errorf("read the existing %s: %w", ref, err)
+			return false, fmt.Errorf("read the existing %s: %w", ref, err)
 		}
 		if isRelease := version == tag && !strings.HasSuffix(tag, "-dirty"); isRelease {
-			return fmt.Errorf("%s is a release already, with other content, so %w", ref, errTagIsTaken)
+			return false, fmt.Errorf("%s is a release already, with other content, so %w", ref, errTagIsTaken)
 		}
 	}
 
@@ -88,11 +99,11 @@ func (d Destination) Push(ctx context.Context, image Image, tag string) error {
 	response, hasResponded := errors.AsType[*transport.Error](err)
 	switch {
 	case existing != nil && hasResponded && !response.Temporary():
-		return fmt.Errorf("%s: %w: %w", ref, errTagIsTaken, err)
+		return false, fmt.Errorf("%s: %w: %w", ref, errTagIsTaken, err)
 	case err != nil:
-		return fmt.Errorf("push %s: %w", ref, err)
+		return false, fmt.Errorf("push %s: %w", ref, err)
 	}
-	return nil
+	return false, nil
 }
 
 // Architectures returns the architectures in the index that a program has with a tag, if it has one.
