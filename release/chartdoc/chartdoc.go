@@ -56,7 +56,8 @@ func Parse(source, constraintsSource []byte) ([]Value, error) {
 	for _, path := range slices.Sorted(maps.Keys(keywords)) {
 		help, isDescribed := keywords[path]["description"].(string)
 		if isDescribed && !strings.Contains(path, ".") {
-			values = append(values, Value{Path: path, Help: help, Default: &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}, Keywords: keywords[path]})
+			none := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}
+			values = append(values, Value{Path: path, Help: help, Default: none, Keywords: keywords[path]})
 		}
 	}
 	return values, errors.Join(err, keywords.checkPaths(values))
