@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -53,9 +54,7 @@ func (e *expansion) run() {
 		} else if len(v.Hosts) > 0 {
 			e.errs.Add(path+".customIP", "", "must be the address of the hosts "+strings.Join(v.Hosts, ", ")+", or wan")
 		}
-		if v.Publish == nil && e.isStated(path+".publish") { // as when all entries are commented out
-			e.errs.Add(path+".publish", "", "must be a list: [] publishes no name, and without the key, all are published")
-		}
+		e.refuseEmpty(v.Publish, path+".publish")
 		for j := range v.Rules {
 			if r := &v.Rules[j]; r.Action == policy.Rewrite && r.Target == "" {
 				r.Target, r.KeepAliases = rewrite.Target, r.KeepAliases || rewrite.KeepAliases && !e.isStated(rulePath(path, j)+".keepAliases")
@@ -71,6 +70,21 @@ func (e *expansion) run() {
 			rules.addForAllNames(rewrite)
 		}
 		v.Selection = Selection{}
+	}
+}
+
+// refuseEmpty reports the keys of publish that have no value, as when their entries are commented out. They would select everything.
+func (e *expansion) refuseEmpty(publish []policy.Match, path string) {
+	if publish == nil && e.isStated(path) {
+		e.errs.Add(path, "", "must be a list: [] publishes no name, and without the key, all are published")
+	}
+	for i, m := range publish {
+		for _, field := range Fields(reflect.TypeOf(m)) {
+			value, at := reflect.ValueOf(m).FieldByIndex(field.Index), fmt.Sprintf("%s[%d].%s", path, i, field.Name)
+			if isEmpty := value.IsZero() || value.Kind() != reflect.Pointer && value.Len() == 0; isEmpty && e.isStated(at) {
+				e.errs.Add(at, "", "must have a value; to publish nothing for this entry, remove the whole entry")
+			}
+		}
 	}
 }
 

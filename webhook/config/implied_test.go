@@ -84,6 +84,8 @@ func TestMistakesInASelectionNameWhatWasWritten(t *testing.T) {
 		"hosts: [a.example.org]":                              "views[0].customIP: must be the address of the hosts a.example.org",
 		"publish: null":                                       "views[0].publish: must be a list",
 		"publish: [{}, {targetCIDRs: [x]}]":                   `views[0].publish[1].targetCIDRs[0]: "x"`,
+		"publish: [{ingressClasses: []}]":                     "views[0].publish[0].ingressClasses: must have a value",
+		"publish: [{labels: null, namespaces: [a]}]":          "views[0].publish[0].labels: must have a value",
 		"publish: [{class: a}]":                               "views[0].publish[0].class: unknown setting",
 		"publish: [{}], rules: [{action: keep}]":              "views[0].publish[0]: is never reached",
 		"customIP: wan, rules: [{action: rewrite, ttl: 1ms}]": `views[0].rules[0].ttl: "1ms"`,

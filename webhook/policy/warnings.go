@@ -130,7 +130,7 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 	firstByClass := slices.IndexFunc(v.Rules, func(r Rule) bool { return len(r.Match.IngressClasses) > 0 })
 	dropsIngresses := func(r Rule) bool {
 		selectsIngresses := len(r.Match.IngressClasses) > 0 || slices.EqualFunc(r.Match.Kinds, []string{"ingress"}, strings.EqualFold)
-		return r.Action == Drop && selectsIngresses
+		return r.Action == Drop && selectsIngresses && r.Origin == "" // the advice is about written rules
 	}
 	if firstByClass < 0 || !slices.ContainsFunc(v.Rules[firstByClass:], dropsIngresses) {
 		return
