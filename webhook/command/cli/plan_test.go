@@ -69,8 +69,8 @@ func TestPlanWithoutClusterAndDNS(t *testing.T) {
 		t.Errorf("got %v, want the exit status of a plan that changes something", err)
 	}
 	const want = `default: example.org, taken to be empty
-  + admin.example.org  10.1.2.3      keep by rule 1 (own-address), for ingress/shop/admin
-  + www.example.org    203.0.113.10  rewrite to custom-ip by rule 3 (everything), for ingress/shop/shop
+  + admin.example.org  10.1.2.3      keep by excludeIngressClasses, for ingress/shop/admin
+  + www.example.org    203.0.113.10  rewrite to custom-ip by customIP, for ingress/shop/shop
 
 Note: 1 object has no address yet, such as Ingress shop/shop: planned with address 10.0.0.1 (--address)
 Note: 1 name is in none of the zones, such as www.example.net
