@@ -136,16 +136,3 @@ func (c *shapedCluster) requests(ctx context.Context) (float64, error) {
 	metrics, err := parser.TextToMetricFamilies(strings.NewReader(string(text)))
 	return stack.Metrics(metrics).Sum("apiserver_flowcontrol_dispatched_requests_total", "flow_schema=global-default"), err
 }
-
-// awaitFirstReports waits until the first Events and DNSNames of an installation are written, and returns the number of requests by then.
-func (c *shapedCluster) awaitFirstReports(ctx context.Context, requests float64) (float64, error) {
-	const interval, idleRequests = 15 * time.Second, 150 // the first ones begin some seconds after the synchronization
-	for {
-		err := sleep.For(ctx, interval)
-		now, requestsErr := c.requests(ctx)
-		if err = cmp.Or(err, requestsErr); err != nil || now-requests < idleRequests {
-			return now, err
-		}
-		requests = now
-	}
-}

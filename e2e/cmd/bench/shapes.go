@@ -135,9 +135,6 @@ func (b *bench) measureChanges(ctx context.Context, c *shapedCluster, nameServer
 		pids = append(pids, part.PID())
 	}
 	before, err := c.requests(ctx)
-	if err == nil && c.changesPerSecond > 0 {
-		before, err = c.awaitFirstReports(ctx, before)
-	}
 	if err != nil {
 		return err
 	}
