@@ -200,6 +200,9 @@ func TestEverySettingIsEdited(t *testing.T) {
 			"domainFilter.parentZones", "domainFilter.regexExclude", "domainFilter.regexInclude", "externalDNS.txtSuffix",
 			"externalDNSFilters.annotationFilter", "externalDNSFilters.gatewayName",
 		},
+		"decoding replaces them with rules, which are edited": {
+			"customIP", "excludeIngressClasses", "hosts", "publish",
+		},
 		"TestAMisspelledNamespaceRemovesNothing has them": {"externalDNS.namespace", "externalDNSFilters.namespaces"},
 		"they only accept a few fixed values":             {"externalDNS.registry", "externalDNSFilters.annotationPrefixes"},
 		"encrypted records cannot be compared":            {"externalDNS.txtEncryptAESKey"},

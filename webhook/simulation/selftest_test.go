@@ -19,7 +19,13 @@ import (
 // notGenerated returns the settings that no history changes, with the reasons.
 func notGenerated() map[string]string {
 	const noEffect = "it does not affect which records are published"
+	const becomesRules = "decoding replaces it with rules, which are generated"
 	return map[string]string{
+		"views.publish":                  becomesRules,
+		"views.customIP":                 becomesRules,
+		"views.hosts":                    becomesRules,
+		"views.excludeIngressClasses":    becomesRules,
+		"views.rules.-":                  "it is no setting: it names the setting that implies the rule",
 		"-":                              "these fields are no settings",
 		"views.rules.name":               noEffect,
 		"log":                            noEffect,
