@@ -1,5 +1,5 @@
-// Package charts embeds the Helm charts that our programs install. So a program installs the chart of its own version, with which it
-// was tested.
+// Package charts embeds the Helm charts that our programs install or preview. So a program has the charts of its own version, with which
+// it was tested.
 package charts
 
 import "embed"
@@ -8,6 +8,13 @@ import "embed"
 //
 //go:embed all:webhook
 var Webhook embed.FS
+
+// All has the chart spokedns and the charts on which it depends, each in its directory. It omits what `helm dependency build` adds, so that
+// a program does not change by that.
+//
+//go:embed spokedns/Chart.yaml spokedns/values.yaml spokedns/values.schema.json spokedns/files all:spokedns/templates
+//go:embed all:webhook all:ipcontroller all:corednsconfig all:zonecontroller all:central-dns all:nameserver
+var All embed.FS
 
 // AdmissionPolicy is the spec of the ValidatingAdmissionPolicy for corednsconfig's account, without the condition that selects it.
 //

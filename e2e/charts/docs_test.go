@@ -28,8 +28,9 @@ func (sn snippet) valuesFiles(t *testing.T) string {
 	if sn.chart != "spokedns quickstart" {
 		return valuesFile(t, sn.text)
 	}
-	withoutBackend := valuesFile(t, "webhook: {config: {views: {public: {backend: null}}}}")
-	return exampleFile("quickstart") + "," + withoutBackend + "," + valuesFile(t, sn.text)
+	quickstart := readFile(t, exampleFile("quickstart"))
+	withoutBackend := valuesFile(t, strings.Replace(quickstart, "\n  backend:", "\n  # backend:", 1))
+	return withoutBackend + "," + valuesFile(t, sn.text)
 }
 
 // snippets are the blocks of the pages that begin with "yaml chart NAME".

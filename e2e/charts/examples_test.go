@@ -42,15 +42,15 @@ func expectedAnswers() map[string]example {
 	// These names are NAME.NAMESPACE. The last one is that of the release's own Service, whose address the plan assumes.
 	loadBalancers := answers{"mqtt.apps": "A 10.1.0.7", "db.apps": "A 10.1.0.8", "edge-webhook-dns.dns": "A 10.0.0.1"}
 	rows := map[string]example{
-		"bind-on-premises": {want: views{"public": publicAt(hub + ", AAAA 2001:db8::10")}},
-		"changing-address": {zone: "home.example.org", want: views{"public": publicAt(site)}},
+		"bind-on-premises": {want: views{"default": publicAt(hub + ", AAAA 2001:db8::10")}},
+		"changing-address": {zone: "home.example.org", want: views{"default": publicAt(site)}},
 		"duckdns":          {},
 		"dynamic-dns":      {want: views{"default": everythingAt(site).without("payroll").with(answers{"home": site})}},
 		"home-lab": { // Pi-hole has no wildcards, MX or TXT records
-			want: views{"public": publicAt(site), "internal": ownAddresses().without("*.preview", foreignMX, "_dmarc")},
+			want: views{"default": publicAt(site), "internal": ownAddresses().without("*.preview", foreignMX, "_dmarc")},
 		},
-		"home-lab/adguard": {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
-		"home-lab/unifi":   {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
+		"home-lab/adguard": {base: "home-lab", want: views{"default": publicAt(site), "internal": ownAddresses()}},
+		"home-lab/unifi":   {base: "home-lab", want: views{"default": publicAt(site), "internal": ownAddresses()}},
 		"k8s-gateway": { // like k8s_gateway, it does not read external-dns.kubernetes.io/hostname
 			want: views{"default": ownAddresses().without("status", "mqtt", "db").with(loadBalancers)},
 		},
@@ -64,12 +64,12 @@ func expectedAnswers() map[string]example {
 			want: views{"default": ownAddresses().without("status").with(loadBalancers)},
 		},
 		"own-names-and-public": {
-			want: views{"public": publicAt(hub), "internal": ownAddresses()},
+			want: views{"default": publicAt(hub), "internal": ownAddresses()},
 		},
-		"quickstart": {want: views{"public": answers{"shop": hub}}},
-		"powerdns":   {want: views{"public": publicAt(hub)}},
+		"quickstart": {want: views{"default": answers{"shop": hub}}},
+		"powerdns":   {want: views{"default": publicAt(hub)}},
 		"split-horizon": { // without wildcardLabel, the backend etcd has no wildcards
-			want: views{"public": publicAt(hub), "internal": ownAddresses().without(foreignMX, "*.preview")},
+			want: views{"default": publicAt(hub), "internal": ownAddresses().without(foreignMX, "*.preview")},
 		},
 		"spoke":            {want: views{"default": everythingAt(hub)}},
 		"zones-as-objects": {},
@@ -78,9 +78,9 @@ func expectedAnswers() map[string]example {
 	for _, service := range []string{"aws", "azure", "bind", "google"} {
 		spokeAt := func(firewall string) views {
 			if service == "bind" {
-				return views{"public": publicAt(firewall)}
+				return views{"default": publicAt(firewall)}
 			}
-			return views{"public": publicAt(firewall), "internal": ownAddresses()}
+			return views{"default": publicAt(firewall), "internal": ownAddresses()}
 		}
 		base, environments := "hub-and-spoke-"+service, "environments/"+service
 		rows[base] = example{want: spokeAt(hub)}
@@ -111,7 +111,7 @@ func publicAt(address string) answers {
 	return otherServices().with(answers{"shop": address, "blog": address, "mqtt": address})
 }
 
-// everythingAt returns the answers of the short form with customIP, in which only the class nginx-internal keeps its own address.
+// everythingAt returns the answers with customIP and without publish, in which only the class nginx-internal keeps its own address.
 func everythingAt(address string) answers {
 	return publicAt(address).with(answers{"*.preview": address, "wiki": address, "db": address, "payroll": "A 10.1.0.6"})
 }
@@ -253,4 +253,30 @@ func planAnswers(t *testing.T, zone, manifests string, flags ...string) (_ views
 		}
 	}
 	return all, plan.Warnings
+}
+
+// The founding use has no publish, and takes the same files for its environments.
+func TestTheEnvironmentsFitOneZoneForAllNames(t *testing.T) {
+	for environment, want := range map[string]struct{ zone, firewall string }{
+		"development": {"dev.example.org", "A 203.0.113.11"}, "staging": {"staging.example.org", "A 203.0.113.12"},
+		"production": {"example.org", "A 203.0.113.10"},
+	} {
+		sources := valuesFile(t, "webhook: {externalDNS: {sources: [ingress, service, gateway-httproute, crd],\n"+
+			"  managedRecordTypes: [A, CNAME, MX, TXT]}}")
+		got, _ := planAnswers(t, want.zone, objectsIn(release{t: t}, "examples", want.zone), "--values="+exampleFile("spoke"),
+			"--values="+exampleFile("environments/azure/"+environment), "--values="+sources)
+		if diff := gocmp.Diff(views{"default": everythingAt(want.firewall)}, got); diff != "" {
+			t.Errorf("%s: -want +got:\n%s", environment, diff)
+		}
+	}
+}
+
+// With its own sources, the home lab publishes the DNSEndpoint that its guide offers, and only at home.
+func TestTheHomeLabPublishesANAS(t *testing.T) {
+	const nas = `{apiVersion: externaldns.k8s.io/v1alpha1, kind: DNSEndpoint, metadata: {name: nas},
+  spec: {endpoints: [{dnsName: nas.example.org, recordType: A, targets: [192.168.1.20]}]}}`
+	got, _ := planAnswers(t, "example.org", nas, "--values="+exampleFile("home-lab"))
+	if diff := gocmp.Diff(views{"default": {}, "internal": {"nas": "A 192.168.1.20"}}, got); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
 }

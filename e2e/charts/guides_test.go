@@ -128,7 +128,7 @@ config:
 }
 
 func TestAnEnvironmentCanReplaceABackend(t *testing.T) {
-	environment := valuesFile(t, `webhook: {config: {views: {public: {backend: {route53: null, gandi: {secretName: gandi}}}}}}`)
+	environment := valuesFile(t, `webhook: {backend: {route53: null, gandi: {secretName: gandi}}}`)
 	r := render(t, chartDir(t, "spokedns"), exampleFile("hub-and-spoke-aws")+","+environment)
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if strings.Count(config, "route53:") != 1 || !strings.Contains(config, "gandi:") {
@@ -144,7 +144,7 @@ func TestHomeLabMistakesAreReported(t *testing.T) {
 		{`webhook.providers.pihole=null`, `"pihole": is not in providers`},
 		{`webhook.providers.civo={}`, "port 8888 is already used by providers.civo"},
 		{`webhook.providers.adguard={"image":"a"}`, "such as 8889, as providers.adguard.port"},
-		{`webhook.config.views.public.name="other"`, "name"},
+		{`webhook.config.views.internal.name="other"`, "name"},
 		{`webhook.config.views.internal.backend.chain.provider="x"`, "config.views[internal].backend.chain.provider"},
 	})
 	dir := chartDir(t, "spokedns")

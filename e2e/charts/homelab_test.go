@@ -40,7 +40,9 @@ func newHomeLab(t *testing.T) *homeLab {
 	h := &homeLab{T: t, stack: stack.ForTest(t), cloudflare: cloudflaretest.New("example.org"), pihole: piholetest.New()}
 	crds, err := stack.GatewayAPICRDs("standard")
 	h.must(err)
-	h.api, err = h.stack.APIServer(t.Context(), stack.APIServerConfig{CRDs: []string{crds}})
+	endpoints, err := stack.DNSEndpointCRD()
+	h.must(err)
+	h.api, err = h.stack.APIServer(t.Context(), stack.APIServerConfig{CRDs: []string{crds, endpoints}})
 	h.must(err)
 	h.must(h.api.ApplyYAML(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}"))
 	h.must(h.api.Apply(t.Context(), siteAddress(t)))

@@ -22,6 +22,9 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// publicView is the key of the view public or default in the result of plannedNames.
+const publicView = "public"
+
 // everySource are the sources for all objects in testdata/public/objects.yaml.
 func everySource() []string {
 	return []string{"ingress", "service", "gateway-httproute", "traefik-proxy", "crd"}
@@ -35,7 +38,7 @@ func declaredPublic() map[string][]string {
 	}
 }
 
-// The public view of each example has what its rules list, and nothing else, with the example's sources and with all sources.
+// The public view of each example has what its values list, and nothing else, with the example's sources and with all sources.
 func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	umbrella := chartDir(t, "spokedns")
 	examples, err := filepath.Glob(filepath.Join(stack.Root(), "charts", "spokedns", "examples", "*.yaml"))
@@ -44,7 +47,7 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	}
 	for _, example := range examples {
 		name := caseName(example)
-		if want := expectedAnswers()[name].want; want == nil || want["default"] != nil { // it has no webhook, or the short form
+		if !strings.Contains(readFile(t, example), " publish:") && name != "landscape-cluster" {
 			continue
 		}
 		for label, args := range map[string][]string{
@@ -59,10 +62,10 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 				switch name {
 				case "landscape-cluster":
 					checkOnlyInternal(t, views)
-				case "quickstart": // its rules only list Ingresses
-					checkPublic(t, views["public"], []string{"ingress"})
+				case "quickstart": // it only lists Ingresses
+					checkPublic(t, views[publicView], []string{"ingress"})
 				default:
-					checkPublic(t, views["public"], sources)
+					checkPublic(t, views[publicView], sources)
 				}
 
 				internal, hasInternal := views["internal"]
@@ -82,7 +85,7 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	}
 }
 
-// The public view of the base and of each overlay has what its rules list, and nothing else.
+// The public view of the base and of each overlay has what its values list, and nothing else.
 func TestKustomizePublishesOnlyWhatIsDeclaredPublic(t *testing.T) {
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
@@ -101,7 +104,7 @@ func TestKustomizePublishesOnlyWhatIsDeclaredPublic(t *testing.T) {
 			}
 			r := parsed(t, string(out))
 			config := get[corev1.ConfigMap](r, "ConfigMap", "spokedns-webhook").Data["config.yaml"]
-			checkPublic(t, plannedNames(r, config, sourcesOf(r))["public"], sourcesOf(r))
+			checkPublic(t, plannedNames(r, config, sourcesOf(r))[publicView], sourcesOf(r))
 
 			// Now with all sources. The configuration of the base names its sources, so the chart has to render it again.
 			if filepath.Base(at) == "base" {
@@ -109,7 +112,7 @@ func TestKustomizePublishesOnlyWhatIsDeclaredPublic(t *testing.T) {
 					"--set", "externalDNS.sources={"+strings.Join(everySource(), ",")+"}")
 				config = get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 			}
-			checkPublic(t, plannedNames(r, config, everySource())["public"], everySource())
+			checkPublic(t, plannedNames(r, config, everySource())[publicView], everySource())
 		})
 	}
 }
@@ -130,7 +133,7 @@ func checkPublic(t *testing.T, got, sources []string) {
 // checkOnlyInternal checks the views of a cluster that publishes nothing to the Internet.
 func checkOnlyInternal(t *testing.T, views map[string][]string) {
 	t.Helper()
-	_, hasPublic := views["public"]
+	_, hasPublic := views[publicView]
 	if hasPublic || !slices.Contains(views["internal"], "internal-route") {
 		t.Errorf("want no public view, and routes in the internal one: %q", views)
 	}
@@ -224,7 +227,10 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 
 	views := map[string][]string{}
 	for _, v := range plan.Views {
-		wantPublic := v.Name == "public"
+		if v.Name == "default" {
+			v.Name = publicView
+		}
+		wantPublic := v.Name == publicView
 		if v.Public != wantPublic {
 			t.Errorf("view %s has addresses: public: %t", v.Name, v.Public)
 		}

@@ -3,7 +3,9 @@ package journey_test
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -208,6 +210,53 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	dns.awaitNoRecords("byhand", "A")
 	dns.awaitNoRecords("inherited", "A")
 	s.checkRunning()
+}
+
+// An administrator lists a name in Git. The plan shows what follows, and no other record is touched.
+func TestTakeoverByConfiguration(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t)
+	dns := bind(s)
+	s.nsupdate("A", "listed", "192.0.2.1")
+	s.nsupdate("CNAME", "alias", "elsewhere.example.net.")
+	s.nsupdate("A", "unlisted", "192.0.2.1")
+	s.nsupdate("A", "ofothers", "192.0.2.1")
+	const owner = "externalDNS: {txtOwnerID: here}\n"
+	config := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}, options: owner}
+	www := ingress{name: "www", class: "nginx", hosts: []string{"listed", "alias", "unlisted", "ofothers"}, at: []string{"10.1.0.10"}}
+	s.apply(www)
+	s.start(config, stack.ExternalDNSConfig{Owner: "here"})
+	s.settle()
+	dns.answersNow("listed", "A", "192.0.2.1")
+
+	config.options += fmt.Sprintf("names: {takeOver: [{host: listed.%s, namespace: %s}, {host: alias.%[1]s, namespace: %[2]s}, "+
+		"{host: ofothers.%[1]s, namespace: others}]}", s.zone, s.ns)
+	next := filepath.Join(t.TempDir(), "next.yaml")
+	s.must(os.WriteFile(next, []byte(config.yaml(s)), 0o600))
+	s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
+	plan, _ := exec.CommandContext(s.ctx, s.shared.program, "plan", "--config="+next, "--kubeconfig="+s.shared.api.Kubeconfig,
+		"--like=deployment/external-dns", "--namespace="+s.ns).CombinedOutput() // it exits with 2 for changes
+	warning := fmt.Sprintf("TAKES OVER the existing records of alias.%s, listed.%[1]s\n", s.zone)
+	if !strings.Contains(string(plan), "192.0.2.1 → "+hub4) || !strings.Contains(string(plan), warning) {
+		t.Errorf("unexpected plan:\n%s", plan)
+	}
+	dns.answersNow("listed", "A", "192.0.2.1")
+
+	s.reload(config)
+	dns.answers("listed", "A", hub4)
+	dns.answers("alias", "A", hub4)
+	s.remove(www)
+	dns.awaitNoRecords("listed", "A")
+	s.settle()
+
+	// The entry has been used.
+	s.nsupdate("A", "listed", "192.0.2.2")
+	s.apply(www)
+	dns.answers("alias", "A", hub4)
+	s.settle()
+	dns.answersNow("listed", "A", "192.0.2.2")
+	dns.answersNow("unlisted", "A", "192.0.2.1")
+	dns.answersNow("ofothers", "A", "192.0.2.1")
 }
 
 // takeover runs `spokedns takeover --yes` and returns its output.

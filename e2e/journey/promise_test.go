@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,24 +17,12 @@ import (
 
 // readmeConfig returns the configuration in the README's values, with the site's zone and server.
 func (s *site) readmeConfig() string {
-	text, err := os.ReadFile(filepath.Join(stack.Root(), "charts/spokedns/examples/quickstart.yaml"))
+	view, _, err := stack.ReadmeView()
 	s.must(err)
-	var values struct {
-		Webhook struct {
-			Config struct {
-				Targets any                       `json:"targets"`
-				Views   map[string]map[string]any `json:"views"`
-			}
-		}
-	}
-	s.must(yaml.Unmarshal(text, &values))
 	var backend any
 	s.must(yaml.Unmarshal([]byte(s.bind()), &backend))
-	public := values.Webhook.Config.Views["public"]
-	public["name"], public["zones"], public["backend"] = "public", []string{s.zone}, backend
-	text, err = yaml.Marshal(map[string]any{
-		"targets": values.Webhook.Config.Targets, "views": []any{public}, "externalDNS": map[string]string{"txtOwnerID": "spoke-1"},
-	})
+	view["zones"], view["backend"] = []string{s.zone}, backend
+	text, err := yaml.Marshal(map[string]any{"views": []any{view}, "externalDNS": map[string]string{"txtOwnerID": "spoke-1"}})
 	s.must(err)
 	return string(text)
 }

@@ -16,8 +16,8 @@ func (h *suite) brokenProvider() {
 	}
 	leader := h.pod(namespace, "webhook").Name
 	setToken("wrong")
-	h.awaitEvent(namespace, "ViewUnusable", "view public", "500")
-	h.awaitDoctor(namespace, "is not ready.*view public")
+	h.awaitEvent(namespace, "ViewUnusable", "view default", "500")
+	h.awaitDoctor(namespace, "is not ready.*view default")
 
 	h.kubectl(namespace, "set", "env", "deploy/dns-webhook", "--containers=provider-pdns", "EXTERNAL_DNS_INTERVAL=invalid")
 	h.eventually(func(ctx context.Context) error { return h.checkNewPodCrashed(ctx, namespace, leader) })

@@ -19,7 +19,7 @@ func (h *suite) appliesRoutineChanges() {
 
 	// A zone: when helm returns, external-dns publishes names in it.
 	h.upgradeScenario(release.Spoke, "--wait",
-		"--set-json", fmt.Sprintf("webhook.config.views.public.zones=[%q,%q]", "example.org", release.AddedZone))
+		"--set-json", fmt.Sprintf("webhook.zones=[%q,%q]", "example.org", release.AddedZone))
 	h.applyIngress("added", "public", "www."+release.AddedZone, "10.1.0.60")
 	h.awaitPublished("ingress/default/added")
 	h.expectAnswer(h.Public.Addr, "www."+release.AddedZone, hub)

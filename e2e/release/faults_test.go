@@ -70,7 +70,7 @@ func (h *suite) replaceCoreDNS() {
 func (h *suite) reloadsConfiguration() {
 	before := h.pod(release.Spoke, "webhook")
 	const other = "203.0.113.20"
-	setHub := fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other)
+	setHub := fmt.Sprintf(`webhook.customIP=%q`, other)
 	h.upgradeScenario(release.Spoke, "--set-json", setHub)
 	h.awaitAnswer(h.Public.Addr, shop, "A", other)
 	h.awaitAnswer(h.centralAddr(), shop, "A", "10.1.0.10")

@@ -144,8 +144,8 @@ func (h *suite) wrongKey() {
 	h.correctsASecret(s)
 
 	// An unreachable server does not fail the upgrade.
-	unreachable := fmt.Sprintf("webhook.config.views.public.backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
-	h.expectContains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
+	unreachable := fmt.Sprintf("webhook.backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
+	h.expectContains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view default were not checked")
 	h.helm("rollback", release.Release, namespaceFlag)
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")
 

@@ -18,8 +18,8 @@ func (h *suite) publishesManyNames() {
 	for _, address := range []string{hub, "203.0.113.77"} {
 		began := time.Now()
 		h.upgradeScenario(release.PowerDNS,
-			"--set-json", fmt.Sprintf(`webhook.config.views.public.zones=["example.org",%q]`, release.ManyNamesZone),
-			"--set-json", fmt.Sprintf(`webhook.config.targets.edge.static=[%q]`, address))
+			"--set-json", fmt.Sprintf(`webhook.zones=["example.org",%q]`, release.ManyNamesZone),
+			"--set-json", fmt.Sprintf(`webhook.customIP=%q`, address))
 		h.awaitAllAnswers(h.PowerDNS.Addr, hosts, address)
 		h.Logf("PowerDNS answers %d names with %s, %s after helm began", len(hosts), address, time.Since(began).Round(time.Second))
 	}

@@ -140,9 +140,9 @@ func (s *spoke) movesToGatewayAPI() {
 	s.must(err)
 	s.run("kubectl apply --server-side --filename=" + crds + "/gateway.networking.k8s.io_{gateways,httproutes}.yaml")
 
-	// With the action keep, the answer shows whether the address is that of the Ingress or of the Gateway.
+	// Without customIP, the answer shows whether the address is that of the Ingress or of the Gateway.
 	s.edit(valuesFile,
-		replace("rewrite, target: hub, evenWithoutAddress: true", "keep"),
+		replace("customIP:", "# customIP:"),
 		replace("network/external", s.namespace+"/external"))
 	s.install()
 	www := s.createIngress("www")
@@ -152,8 +152,8 @@ func (s *spoke) movesToGatewayAPI() {
 
 	preferRoutes := s.documented("docs/migrate/move.md", "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
 	s.upgrade(
-		replace("# sources: [ingress, service, gateway-httproute]", "sources: [ingress, gateway-httproute]"),
-		replace("addresses: public", preferRoutes+"\n        addresses: public"))
+		replace("  externalDNS:\n", "  externalDNS:\n    sources: [ingress, gateway-httproute]\n"),
+		replace("  config:\n", "  config:\n    views: {default: {"+preferRoutes+"}}\n"))
 	s.createGateway(gatewayAddress)
 
 	// The route wins over the Ingress as long as it exists.
@@ -210,10 +210,10 @@ func (s *spoke) patchStatus(object, status string) {
 // movesToNextCluster moves www from the cluster spoke-1, which publishes hub, to the cluster green, which publishes otherHub.
 // While both share the name, the cluster with the lowest priority number has its address in the answer.
 func (s *spoke) movesToNextCluster() {
-	const notShared = "evenWithoutAddress: true"                           // the test inserts share after this setting
-	shareSetting := s.documented("docs/migrate/move.md", "`(share: .*?)`") // share: {mode: first, priority: 20}
+	const notShared = "  config:\n"                                        // the test inserts the rule below this key
+	rule := s.documented("docs/migrate/move.md", `- (\{match: .*share.*)`) // with priority: 20
 	sharedWithPriority := func(priority string) string {
-		return notShared + ", " + strings.Replace(shareSetting, "20", priority, 1)
+		return notShared + "    views: {default: {rules: [" + strings.Replace(rule, "20", priority, 1) + "]}}\n"
 	}
 	s.install()
 	www := s.publish("www")

@@ -79,13 +79,13 @@ func (n newcomer) followsReadme() {
 	n.enter("kubectl --context my-cluster create namespace shop; kubectl --context my-cluster apply -f docs/examples/ingresses.yaml")
 	n.must(n.Address(n.Context(), "shop", "ingress/admin", ingressAddress))
 	n.requireAnswer(n.Public.Addr, "shop.example.org", "A", hub)
-	n.expectContains(n.enter("spokedns explain shop.example.org --context my-cluster"), "rewrite to firewall by rule 1")
+	n.expectContains(n.enter("spokedns explain shop.example.org --context my-cluster"), "rewrite to custom-ip by publish[0]")
 }
 
 // deploysAgain deploys new values, and then changed code and a second program to another repository.
 func (n newcomer) deploysAgain() {
 	n.edit(valuesFile, replace(hub, otherHub))
-	n.expectContains(n.enter(deploy), "firewall has "+otherHub) // doctor checks the new values
+	n.expectContains(n.enter(deploy), "custom-ip has "+otherHub) // doctor checks the new values
 	n.requireAnswer(n.Public.Addr, "shop.example.org", "A", otherHub)
 	n.requireNoRecords(n.Public.Addr, "admin.example.org", "A")
 

@@ -34,6 +34,8 @@ type Environment struct {
 	PowerDNS           *stack.PowerDNS // of the scenario powerdns, with the same zone
 	// Package is the chart that is installed next.
 	Package Package
+	// Examples is the directory of the scenarios' values; "": that of Package. Users keep their copies in an upgrade.
+	Examples string
 
 	built       []built
 	registry    *http.Server

@@ -1,10 +1,13 @@
 package release
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/pki"
@@ -81,7 +84,7 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			Namespace: Spoke,
 			Example:   "split-horizon",
 			Set: []string{
-				fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, e.Public.Addr),
+				fmt.Sprintf(`webhook.backend.rfc2136.servers=[%q]`, e.Public.Addr),
 				`webhook.config.views.internal.backend.etcd.endpoints=` + etcd,
 				fmt.Sprintf(`webhook.config.views.internal.backend.etcd.username=%q`, spokeUser),
 				`webhook.config.views.internal.backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
@@ -92,7 +95,7 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 		{
 			Namespace: OnPremises,
 			Example:   "bind-on-premises",
-			Set:       []string{fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
+			Set:       []string{fmt.Sprintf(`webhook.backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
 			secrets:   e.onPremisesSecrets,
 		},
 		{
@@ -108,8 +111,9 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			Example:   "changing-address",
 			Set: []string{
 				`webhook.externalDNS.sources=["ingress"]`, // the cluster does not have the DNSEndpoint CRD
-				fmt.Sprintf(`webhook.config.views.public.backend.gandi.endpoint=%q`, gandi),
-				`webhook.config.views.public.backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
+				fmt.Sprintf(`webhook.backend.gandi.endpoint=%q`, gandi),
+				`webhook.secrets=[{"secretName":"gandi","mountPath":"/etc/gandi"}]`,
+				`webhook.backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
 				`ipcontroller.ipv4.mode="static"`, fmt.Sprintf(`ipcontroller.ipv4.address=%q`, SiteAddress),
 			},
 			secrets: func(ctx context.Context) error {
@@ -131,13 +135,17 @@ const GandiToken = "token-of-the-house"
 
 // Args returns helm's arguments for a verb such as "install" or "upgrade", followed by more.
 func (e *Environment) Args(verb string, s Scenario, more ...string) []string {
-	example := filepath.Join(e.Package.Dir, "examples", s.Example+".yaml")
+	example := filepath.Join(cmp.Or(e.Examples, filepath.Join(e.Package.Dir, "examples")), s.Example+".yaml")
 	if s.Example == "landscape-center" { // the other scenarios need listed clusters; package uses installs the example itself
 		example = filepath.Join(stack.Root(), "e2e", "release", "testdata", "listed-center.yaml")
 	}
 	args := []string{verb, Release, "oci://" + e.chartPrefix + "spokedns", "--version", e.Package.Version, "--plain-http",
 		"--namespace", s.Namespace, "--values", example}
+	text, _ := os.ReadFile(example) // helm reports a missing file
 	for _, set := range s.Set {
+		if !bytes.Contains(text, []byte("\n  backend:")) { // an earlier example has it in a view
+			set = strings.NewReplacer("webhook.backend.", "webhook.config.views.public.backend.", "views.default.", "views.public.").Replace(set)
+		}
 		args = append(args, "--set-json", set)
 	}
 	return append(args, more...)

@@ -14,7 +14,7 @@ const (
 	ingressAddress = "93.184.215.20"
 )
 
-// spoke is the installation of docs/quickstart.md, with the usual public rules and heartbeats. It reads only its own namespace, and so
+// spoke is the installation of docs/quickstart.md, with the usual public names and heartbeats. It reads only its own namespace, and so
 // stands for a cluster.
 type spoke struct {
 	*terminal
@@ -38,8 +38,8 @@ func (h *suite) newSpoke(namespace string, bind *stack.Named) *spoke {
 	s.run("cp charts/spokedns/examples/hub-and-spoke-bind.yaml " + valuesFile)
 	s.edit(valuesFile,
 		replace("192.0.2.53:53", bind.Addr),
-		replace("  externalDNS:\n", "  externalDNS:\n    namespace: "+namespace+"\n"),
-		replace("  config:\n", "  config:\n    rails: {deleteAfter: 1s}\n"))
+		replace("  externalDNS: {txtOwnerId: spoke-1}\n",
+			"  externalDNS:\n    namespace: "+namespace+"\n    txtOwnerId: spoke-1\n  config:\n    rails: {deleteAfter: 1s}\n"))
 
 	// The page's two commands create the namespace and the key's Secret.
 	s.runDocumented(quickstartPage, `(kubectl create namespace .*\n.*)`,

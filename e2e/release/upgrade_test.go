@@ -32,6 +32,7 @@ func TestUpgrade(t *testing.T) {
 	h := newSuite(t, from)
 	current := h.Package
 	h.Package = h.earlier[0] // helm installs the chart in this field
+	h.Examples = filepath.Join(h.Package.Dir, "examples")
 	h.scenarios[release.Center] = h.WithJoining(h.scenarios[release.Center])
 	defer h.describeFailure(release.Center, joinedNamespace)
 

@@ -41,9 +41,10 @@ func (h *suite) installWithOwnRoles() {
 		`webhook.externalDNS.sources=["ambassador-host"]`,
 		`webhook.secrets=[{"secretName":"tsig","mountPath":"/etc/tsig"}]`,
 		`webhook.config.rails={"deleteAfter":"0s"}`,
-		fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, h.Public.Addr),
-		`webhook.config.views.public.backend.rfc2136.tls={"enabled":false,"caFile":""}`,
-		`webhook.config.views.public.rules=[{"match":{"namespaces":["default"]},"action":"rewrite","target":"edge"},{"action":"drop"}]`,
+		fmt.Sprintf(`webhook.backend.rfc2136.servers=[%q]`, h.Public.Addr),
+		`webhook.backend.rfc2136.tls={"enabled":false,"caFile":""}`,
+		`webhook.config.views.default.rules=[{"match":{"namespaces":["default"]},"action":"rewrite","target":"edge"}]`,
+		fmt.Sprintf(`webhook.config.targets.edge.static=[%q]`, hub),
 	}}
 	rendered := h.helm(h.Args("template", scenario, "--show-only=charts/webhook/templates/rbac.yaml")...)
 	roles := regexp.MustCompile(`(?m)^([A-Z]\w+: |level=).*`).ReplaceAllString(rendered, "") // without helm's messages, such as "Pulled:"

@@ -147,10 +147,11 @@ func summary(reply *dns.Msg) string {
 func TestImpliedWildcardsAreOnlyInOtherViews(t *testing.T) {
 	const views = `
 externalDNS: {sources: [ingress, gateway-httproute]}
+backend: {rfc2136: null, memory: {}}
+publish: [{wildcard: true}, {wildcard: false}]
 config:
   names: {fromCertificates: true} # otherwise, no view has them
   views:
-    public: {backend: {rfc2136: null, memory: {}}, rules: [{action: rewrite, target: firewall}]}
     internal:
       ` + withForward
 	p := newPod(newNetwork(t), "own-names-and-public", views,

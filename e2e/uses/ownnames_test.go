@@ -141,8 +141,8 @@ func (s *suite) ownNamesAndPublic() {
 	s.must(s.Namespace(s.Context(), example))
 	s.must(s.Secret(s.Context(), example, "tsig", map[string][]byte{"secret": []byte(bind.Key.Secret)}))
 	values := []string{
-		`webhook.config.views.public.zones=["split.example"]`, `webhook.config.views.internal.zones=["split.example"]`,
-		fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, bind.Addr),
+		`webhook.zones=["split.example"]`,
+		fmt.Sprintf(`webhook.backend.rfc2136.servers=[%q]`, bind.Addr),
 		fmt.Sprintf(`webhook.config.views.internal.backend.coredns.forward=[%q]`, bind.Addr),
 	}
 

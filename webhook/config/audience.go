@@ -46,9 +46,13 @@ func (f *File) restrictPublicViews() {
 // isMeantToBePublic reports whether the name of a view says that it is public, and nothing contradicts that. A local view is omitted,
 // because a new replica could not keep the records that the default excludes.
 func (f *File) isMeantToBePublic(v View) bool {
-	local, mayBeLocal := v.Backend.Settings.(interface{ IsLocal() bool })
 	isPrivate := v.hasOnlyPrivateZones() || slices.ContainsFunc(v.Rules, f.rewritesToPrivateAddress)
-	return v.Name == "public" && !isPrivate && (!mayBeLocal || !local.IsLocal())
+	return v.Name == "public" && !isPrivate && !v.isLocal()
+}
+
+func (v View) isLocal() bool {
+	local, mayBeLocal := v.Backend.Settings.(interface{ IsLocal() bool })
+	return mayBeLocal && local.IsLocal()
 }
 
 // leavesAddressesOpen reports whether the settings of a view do not say whether it may have private addresses. The top-level view asks for

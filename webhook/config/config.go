@@ -208,9 +208,10 @@ func decodeFile(name string, src []byte, kinds Kinds, aliasesOf func(*File) []al
 	}
 	e := &expansion{file: f, isStated: func(path string) bool { return d.places[path] != nil }, keepAliases: true}
 	e.run()
-	f.Spelling = spellingBy(e.aliases, aliasesOf(f))
+	ofSource := aliasesOf(f)
+	f.Spelling = spellingBy(e.aliases, ofSource)
 	f.restrictPublicViews()
-	if err := d.mistakes(name, e, spellingBy(aliasesOf(f))); err != nil {
+	if err := d.mistakes(name, e, spellingBy(ofSource)); err != nil {
 		return nil, err
 	}
 	return f, nil

@@ -139,20 +139,14 @@ func nameSuffix(r policy.Rule) string {
 // describeMatch describes which objects a rule matches. It returns "" if it matches all.
 func describeMatch(m policy.Match) string {
 	var parts []string
-	if m.Wildcard != nil {
-		names := "names without a wildcard"
-		if *m.Wildcard {
-			names = "wildcard names"
+	addEither := func(is *bool, ifTrue, ifFalse string) {
+		if is != nil {
+			parts = append(parts, map[bool]string{true: ifTrue, false: ifFalse}[*is])
 		}
-		parts = append(parts, names)
 	}
-	if m.Internal != nil {
-		names := "names that are not internal"
-		if *m.Internal {
-			names = "internal names of Services"
-		}
-		parts = append(parts, names)
-	}
+	addEither(m.Wildcard, "wildcard names", "names without a wildcard")
+	addEither(m.Internal, "internal names of Services", "names that are not internal")
+	addEither(m.Generated, "generated names", "names that are not generated")
 
 	add := func(what string, list []string) {
 		if isAnySet(list) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/setting"
-	"github.com/spokedns/spokedns/webhook/claim/privateip"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/policy/tree"
 )
@@ -18,6 +18,7 @@ type Selection struct {
 	CustomIP              CustomIP       `yaml:"customIP" help:"What to publish instead of the objects' addresses: an IPv4 address, an IPv6 address, both, a host name, the name of a target, or wan for the site's changing public IPv4 address."`
 	Hosts                 []string       `yaml:"hosts" help:"Names that get customIP although no object requests them."`
 	ExcludeIngressClasses []string       `yaml:"excludeIngressClasses" help:"Classes that do not get customIP, unless publish names them. Without publish, they keep their own addresses. Default: nginx-internal."`
+	GeneratedNames        *bool          `yaml:"generatedNames" help:"false omits the names from external-dns's fqdnTemplate, whatever the rules say. The chart sets that in the views beside a top-level coredns."`
 }
 
 // CustomIP is the addresses of a view's names, a host name, the name of a target, or wanKeyword.
@@ -63,12 +64,8 @@ func (e *expansion) run() {
 		if v.ExcludeIngressClasses == nil {
 			v.ExcludeIngressClasses = []string{"nginx-internal"}
 		}
-		switch rules := (&ruleList{e, v, path}); {
-		case v.Publish != nil:
-			rules.addForPublish(rewrite)
-		case rewrite.Target != "":
-			rules.addForAllNames(rewrite)
-		}
+		rules := &ruleList{expansion: e, view: v, path: path}
+		rules.addAll(rewrite)
 		v.Selection = Selection{}
 	}
 }
@@ -81,7 +78,8 @@ func (e *expansion) refuseEmpty(publish []policy.Match, path string) {
 	for i, m := range publish {
 		for _, field := range Fields(reflect.TypeOf(m)) {
 			value, at := reflect.ValueOf(m).FieldByIndex(field.Index), fmt.Sprintf("%s[%d].%s", path, i, field.Name)
-			if isEmpty := value.IsZero() || value.Kind() != reflect.Pointer && value.Len() == 0; isEmpty && e.isStated(at) {
+			isBlank := value.Kind() == reflect.String && strings.TrimSpace(value.String()) == ""
+			if isEmpty := isBlank || value.IsZero() || value.Kind() != reflect.Pointer && value.Len() == 0; isEmpty && e.isStated(at) {
 				e.errs.Add(at, "", "must have a value; to publish nothing for this entry, remove the whole entry")
 			}
 		}
@@ -132,18 +130,61 @@ func (e *expansion) addTarget(v *View, path string) string {
 
 func rulePath(view string, index int) string { return fmt.Sprintf("%s.rules[%d]", view, index) }
 
-// ruleList appends generated rules to those of a view.
+// ruleList builds the rules of a view from the written ones and the implied ones.
 type ruleList struct {
 	*expansion
-	view *View
-	path string
+	view  *View
+	path  string
+	rules []policy.Rule
+}
+
+// addAll replaces the rules of the view. outcome is what its names get.
+func (l *ruleList) addAll(outcome policy.Rule) {
+	v, written := l.view, len(l.view.Rules)
+	if v.GeneratedNames != nil && !*v.GeneratedNames {
+		l.add("generatedNames", policy.Rule{Match: policy.Match{Generated: new(true)}, Action: policy.Drop})
+	}
+	endsWithCatchAll := written > 0 && v.Rules[written-1].Match.MatchesEverything()
+	switch {
+	case v.Publish != nil && endsWithCatchAll:
+		l.errs.Add(rulePath(l.path, written-1)+".match", "", "must not be empty beside publish, because the rules come first; "+
+			"publish already drops all other names")
+		l.addWritten(0, written)
+	case v.Publish != nil:
+		l.addWritten(0, written)
+		l.addForPublish(outcome)
+	case outcome.Target != "" && endsWithCatchAll:
+		l.addWritten(0, written-1)
+		l.addExceptions(outcome.Target, v.Rules[written-1].Action)
+		l.addWritten(written-1, written)
+	case outcome.Target != "":
+		l.addWritten(0, written)
+		l.addExceptions(outcome.Target, outcome.Action)
+		outcome.Name = "everything"
+		l.add("customIP", outcome)
+	default:
+		l.addWritten(0, written)
+	}
+	v.Rules = l.rules
 }
 
 // add appends a rule that comes from a setting of the view.
 func (l *ruleList) add(origin string, r policy.Rule) {
-	l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.view.Rules)), l.path + "." + origin, dropSubpaths})
+	l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.rules)), l.path + "." + origin, dropSubpaths})
 	r.Origin = origin
-	l.view.Rules = append(l.view.Rules, r)
+	l.rules = append(l.rules, r)
+}
+
+// addWritten appends a range of the view's own rules. Messages still call them by their places in the file.
+func (l *ruleList) addWritten(from, to int) {
+	for i := from; i < to; i++ {
+		r := l.view.Rules[i]
+		if len(l.rules) != i {
+			l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.rules)), rulePath(l.path, i), keepSubpaths})
+			r.Origin = policy.RuleLabel(i, "")
+		}
+		l.rules = append(l.rules, r)
+	}
 }
 
 func (l *ruleList) addHosts(target string) {
@@ -154,31 +195,16 @@ func (l *ruleList) addHosts(target string) {
 	}
 }
 
-// addForAllNames rewrites all names, except those of the excluded classes and of internal Services. A last rule of the view without a
-// match replaces that rewrite. The names and the order of these rules are part of stored fingerprints.
-func (l *ruleList) addForAllNames(rewrite policy.Rule) {
-	v, last, own := l.view, rewrite, len(l.view.Rules)
-	endsWithCatchAll := own > 0 && v.Rules[own-1].Match.MatchesEverything()
-	if endsWithCatchAll {
-		last, v.Rules = v.Rules[own-1], v.Rules[:own-1]
+// addExceptions adds what precedes the last rule of a view without publish, which has an action. The names and the order of these rules are
+// part of stored fingerprints.
+func (l *ruleList) addExceptions(target string, last policy.Action) {
+	if classes := l.view.ExcludeIngressClasses; last == policy.Rewrite && len(classes) > 0 {
+		l.add("excludeIngressClasses", policy.Rule{Name: "own-address", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep})
 	}
-	if last.Action == policy.Rewrite && len(v.ExcludeIngressClasses) > 0 {
-		l.add("excludeIngressClasses", policy.Rule{
-			Name: "own-address", Match: policy.Match{IngressClasses: v.ExcludeIngressClasses}, Action: policy.Keep,
-		})
-	}
-	l.addHosts(rewrite.Target)
-	if last.Action == policy.Rewrite {
+	l.addHosts(target)
+	if last == policy.Rewrite {
 		l.add("customIP", policy.Rule{Name: "internal", Match: policy.Match{Internal: new(true)}, Action: policy.Drop})
 	}
-	if !endsWithCatchAll {
-		last.Name = "everything"
-		l.add("customIP", last)
-		return
-	}
-	l.aliases = append(l.aliases, alias{rulePath(l.path, len(v.Rules)), rulePath(l.path, own-1), keepSubpaths})
-	last.Origin = policy.RuleLabel(own-1, "")
-	v.Rules = append(v.Rules, last)
 }
 
 // addForPublish gives the objects in Publish an outcome, and drops all others.
@@ -188,7 +214,7 @@ func (l *ruleList) addForPublish(outcome policy.Rule) {
 	addEntry := func(i int) {
 		r, origin := outcome, fmt.Sprintf("publish[%d]", i)
 		r.Match = withImpliedLimits(v.Publish[i], rewrites)
-		l.aliases = append(l.aliases, alias{rulePath(l.path, len(v.Rules)) + ".match", l.path + "." + origin, keepSubpaths})
+		l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.rules)) + ".match", l.path + "." + origin, keepSubpaths})
 		l.add(origin, r)
 	}
 
@@ -209,21 +235,24 @@ func (l *ruleList) addForPublish(outcome policy.Rule) {
 	}
 	l.add("publish", policy.Rule{Action: policy.Drop})
 
-	if rewrites && v.Addresses == nil {
-		v.Addresses = policy.OnlyPublic()
-		if slices.ContainsFunc(l.file.Targets[outcome.Target].Traits().Values, privateip.IsText) {
-			v.Addresses = append(v.Addresses, "private")
-		}
+	switch {
+	case !rewrites, v.Addresses != nil, v.HasInternalName(), v.hasOnlyPrivateZones():
+	case l.file.rewritesToPrivateAddress(outcome):
+		v.Addresses = append(policy.OnlyPublic(), "private")
+	default:
+		v.Addresses, v.HasDefaultAddresses = policy.OnlyPublic(), !v.isLocal()
 	}
 }
 
-// withImpliedLimits returns a match that only has wildcards if it says so. With a rewrite, the same applies to internal Services.
+// withImpliedLimits returns a match that only has wildcards if it says so. With a rewrite, it only has internal Services if
+// it says so, or picks Services by their labels.
 func withImpliedLimits(m policy.Match, rewrites bool) policy.Match {
 	if m.Wildcard == nil {
 		m.Wildcard = new(false)
 	}
 	canMatchServices := len(m.IngressClasses)+len(m.GatewayClasses)+len(m.Gateways) == 0
-	if m.Internal == nil && rewrites && canMatchServices {
+	picksServices := len(m.Labels) > 0 && slices.ContainsFunc(m.Kinds, func(kind string) bool { return claim.KindOf(kind) == "service" })
+	if m.Internal == nil && rewrites && canMatchServices && !picksServices {
 		m.Internal = new(false)
 	}
 	return m

@@ -18,6 +18,7 @@ func viewWith(name, settings, targets string) string {
 func TestASelectionEqualsItsRules(t *testing.T) {
 	const (
 		fixed    = "custom-ip: {static: [203.0.113.10]}"
+		service  = "lb: {service: {namespace: a, name: b}}"
 		rewrite  = "action: rewrite, target: custom-ip, keepAliases: true"
 		always   = rewrite + ", evenWithoutAddress: true"
 		excluded = "{match: {ingressClasses: [nginx-internal]}, action: drop}"
@@ -47,6 +48,19 @@ func TestASelectionEqualsItsRules(t *testing.T) {
 			rules: "addresses: public, rules: [{match: {hosts: [a.example.org]}, action: keep}, " +
 				"{match: {ingressClasses: [a], wildcard: false}, action: rewrite, target: nat, keepAliases: true}, {action: drop}]",
 		},
+		"Services that are picked by a label": {
+			written: "customIP: 203.0.113.10, excludeIngressClasses: [], publish: [{kinds: [Service], labels: {a: b}}, {labels: {a: c}}]",
+			targets: fixed,
+			rules: "addresses: public, rules: [{match: {kinds: [Service], labels: {a: b}, wildcard: false}, " + always + "}, " +
+				"{match: {labels: {a: c}, wildcard: false, internal: false}, " + always + "}, {action: drop}]",
+		},
+		"an internal view gets the private address of a Service": {
+			view: "internal", written: "customIP: lb, publish: [{ingressClasses: [a]}]", writtenTargets: service, targets: service,
+			rules: "rules: [{match: {ingressClasses: [a], wildcard: false}, " + strings.Replace(always, "custom-ip", "lb", 1) + "}, {action: drop}]",
+		},
+		"no rule publishes a generated name": {
+			written: "generatedNames: false, rules: [{action: keep}]", rules: "rules: [{match: {generated: true}, action: drop}, {action: keep}]",
+		},
 		"without customIP": {
 			written: "publish: [{namespaces: [a]}]", rules: "rules: [{match: {namespaces: [a], wildcard: false}, action: keep}, {action: drop}]",
 		},
@@ -71,7 +85,11 @@ func TestASelectionEqualsItsRules(t *testing.T) {
 			t.Fatalf("%s: %v, %v", name, err, wantErr)
 		}
 		got.Spelling = nil
-		if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(policy.Rule{}, "Origin")); diff != "" {
+		if v := got.Views[0]; v.HasDefaultAddresses != (len(v.Addresses) == 1) {
+			t.Errorf("%s: the implied addresses must be a default, which deletes no existing record", name)
+		}
+		ignoreDefault := cmpopts.IgnoreFields(policy.View{}, "HasDefaultAddresses")
+		if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(policy.Rule{}, "Origin"), ignoreDefault); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -79,16 +97,18 @@ func TestASelectionEqualsItsRules(t *testing.T) {
 
 func TestMistakesInASelectionNameWhatWasWritten(t *testing.T) {
 	for written, want := range map[string]string{
-		"customIP: 203.0.113":                                 `:2:74: views[0].customIP: "203.0.113"`,
-		"customIP: firewall":                                  `views[0].customIP: "firewall"`,
-		"hosts: [a.example.org]":                              "views[0].customIP: must be the address of the hosts a.example.org",
-		"publish: null":                                       "views[0].publish: must be a list",
-		"publish: [{}, {targetCIDRs: [x]}]":                   `views[0].publish[1].targetCIDRs[0]: "x"`,
-		"publish: [{ingressClasses: []}]":                     "views[0].publish[0].ingressClasses: must have a value",
-		"publish: [{labels: null, namespaces: [a]}]":          "views[0].publish[0].labels: must have a value",
-		"publish: [{class: a}]":                               "views[0].publish[0].class: unknown setting",
-		"publish: [{}], rules: [{action: keep}]":              "views[0].publish[0]: is never reached",
-		"customIP: wan, rules: [{action: rewrite, ttl: 1ms}]": `views[0].rules[0].ttl: "1ms"`,
+		"customIP: 203.0.113":                                      `:2:74: views[0].customIP: "203.0.113"`,
+		"customIP: firewall":                                       `views[0].customIP: "firewall"`,
+		"hosts: [a.example.org]":                                   "views[0].customIP: must be the address of the hosts a.example.org",
+		"publish: null":                                            "views[0].publish: must be a list",
+		"publish: [{}, {targetCIDRs: [x]}]":                        `views[0].publish[1].targetCIDRs[0]: "x"`,
+		"publish: [{ingressClasses: []}]":                          "views[0].publish[0].ingressClasses: must have a value",
+		"publish: [{labels: null, namespaces: [a]}]":               "views[0].publish[0].labels: must have a value",
+		"publish: [{class: a}]":                                    "views[0].publish[0].class: unknown setting",
+		"publish: [{}], rules: [{action: keep}]":                   "views[0].rules[0].match: must not be empty beside publish",
+		"publish: [{labelFilter: ' '}]":                            "views[0].publish[0].labelFilter: must have a value",
+		"generatedNames: false, rules: [{action: keep, ttl: 1ms}]": `views[0].rules[0].ttl: "1ms"`,
+		"customIP: wan, rules: [{action: rewrite, ttl: 1ms}]":      `views[0].rules[0].ttl: "1ms"`,
 	} {
 		if _, err := decode(viewWith("default", written, "")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", written, err, want)

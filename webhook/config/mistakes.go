@@ -95,13 +95,15 @@ func (d *decoder) mistakes(name string, expanded *expansion, ofFile setting.Spel
 		e := &setting.Error{Field: w.field, Value: w.value, Want: w.want}
 		add(w.pos, settingErrors(ofFile.Apply(e))[0])
 	}
-	for _, e := range settingErrors(ofFile.Apply(errors.Join(expanded.errs...))) {
-		add(d.positionOf(e.Field), e)
+	for _, e := range settingErrors(errors.Join(expanded.errs...)) {
+		if !d.isUndecoded(e.Field) {
+			add(d.positionOf(e.Field), settingErrors(ofFile.Apply(e))[0])
+		}
 	}
 
-	seemsUnreached := d.seeminglyUnreachedRules(f.Views)
+	seemsUnreached := d.seeminglyUnreachedRules(f.Views, inFile)
 	for _, e := range settingErrors(f.Validate()) {
-		if field := inFile.Of(e.Field); !d.isUndecoded(field) && !seemsUnreached[e.Field] {
+		if field := inFile.Of(e.Field); !d.isUndecoded(field) && !seemsUnreached[field] {
 			add(d.positionOf(field), e)
 		}
 	}
@@ -121,10 +123,10 @@ func (d *decoder) isUndecoded(field string) bool {
 }
 
 // seeminglyUnreachedRules returns the paths of rules that only seem unreachable because the match of an earlier rule could not be decoded.
-func (d *decoder) seeminglyUnreachedRules(views []View) map[string]bool {
+func (d *decoder) seeminglyUnreachedRules(views []View, inFile setting.Spelling) map[string]bool {
 	paths := map[string]bool{}
 	for i, v := range views {
-		pathOf := func(rule int) string { return fmt.Sprintf("views[%d].rules[%d]", i, rule) }
+		pathOf := func(rule int) string { return inFile.Of(fmt.Sprintf("views[%d].rules[%d]", i, rule)) }
 		catchAll := v.CatchAll()
 		if catchAll < 0 || !d.isUndecoded(pathOf(catchAll)+".match") {
 			continue

@@ -26,6 +26,9 @@ func (f *File) Validate() error {
 // Consistent checks dependencies between settings. It is separate from Validate, because flags can change settings after the file was read.
 func (f *File) Consistent() error {
 	var errs setting.Errors
+	if len(f.Names.TakeOver) > 0 {
+		f.requireOwnerID("names.takeOver", &errs)
+	}
 	for i, v := range f.Views {
 		if v.ZonesFrom != nil && !f.Kubernetes.Enabled {
 			errs.Add(fmt.Sprintf("views[%d].zonesFrom", i), "", "requires kubernetes.enabled, because DNSZones are read from the API server")
@@ -65,7 +68,7 @@ func (f *File) requireOwnerID(field string, errs *setting.Errors) {
 	switch {
 	case f.ExternalDNS.Registry != "txt":
 		errs.Add(field, "",
-			"requires externalDNS.registry txt, and external-dns with --registry=txt: clusters recognize each other by its ownership records")
+			"requires externalDNS.registry txt, and external-dns with --registry=txt: only its ownership records show whose a record is")
 	case f.ExternalDNS.TXTOwnerID == "default":
 		errs.Add(field, "",
 			"requires externalDNS.txtOwnerID, and external-dns with --txt-owner-id: the ID must be unique, "+

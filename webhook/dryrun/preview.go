@@ -116,7 +116,7 @@ func (s *Session) addViews(p *preview.Plan, names map[string][]status.Name, zone
 func (s *Session) addWarnings(p *preview.Plan) {
 	p.Warnings = slices.Concat(p.Warnings, s.missingZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
-	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
+	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups(), s.takeovers(p))
 	f := s.Configuration()
 	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(s.Watcher().Snapshot())) {
 		p.Warnings = append(p.Warnings, warning.Error())

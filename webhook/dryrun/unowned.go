@@ -2,34 +2,52 @@ package dryrun
 
 import (
 	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view/takeover"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/internal/ownership"
-	"github.com/spokedns/spokedns/webhook/backend/intree"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 )
 
 // Unowned returns the existing records that external-dns must own to update the requested names, with the labels for their ownership
-// records. Of the records without an owner, it keeps what no object describes: their properties, and addresses of the other family.
-func (s *Session) Unowned() (needed []*endpoint.Endpoint) {
-	unowned := s.ExternalDNS.Unowned()
-	if len(unowned) == 0 {
+// records.
+func (s *Session) Unowned() []*endpoint.Endpoint {
+	requested, existing := s.ExternalDNS.Compared()
+	return takeover.Records(requested, existing, takeover.Facts{
+		IsOurs:    s.ExternalDNS.Owns,
+		HasOwner:  func(e *endpoint.Endpoint) bool { return s.ownerOf(e) != "" },
+		HasObject: func(host string) bool { return len(finding.Requesters(s.Watcher().Snapshot(), host)) > 0 },
+	})
+}
+
+// takeovers returns a warning about the names that names.takeOver takes over. Without the zones, these are all that it may take over.
+func (s *Session) takeovers(p *preview.Plan) []string {
+	var hosts []string
+	for _, v := range p.Views {
+		for _, n := range v.Names {
+			entry, isListed := s.rules.Takeovers()[n.Host]
+			if !isListed || n.State != status.Published || !entry.IsFor(n.Object) {
+				continue
+			}
+			isAdded := s.settings.base == nil || s.settings.base.rules.Takeovers()[n.Host] != entry || n.Action == preview.Create
+			if hadNoOwner := len(n.Before) > 0 && n.OldObject == ""; hadNoOwner || s.settings.EmptyZones && isAdded {
+				hosts = append(hosts, n.Host)
+			}
+		}
+	}
+	if hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); len(hosts) == 0 {
 		return nil
 	}
-	isOtherFamily := s.ExternalDNS.OtherFamilies(func(host string) bool { return len(finding.Requesters(s.Watcher().Snapshot(), host)) > 0 })
-	isKept := func(p endpoint.ProviderSpecificProperty) bool { return intree.IsKeptInTakeover(p.Name) }
-	for _, e := range unowned {
-		if isOtherFamily[e.Key()] && s.ownerOf(e) == "" {
-			continue
-		}
-		if slices.ContainsFunc(e.ProviderSpecific, isKept) && s.ownerOf(e) == "" {
-			e.Labels[ownership.KeepsProperties] = "true"
-		}
-		needed = append(needed, e)
+	what := "the existing records"
+	if s.settings.EmptyZones {
+		what = "any existing records without an owner"
 	}
-	return needed
+	return []string{"names.takeOver TAKES OVER " + what + " of " + strings.Join(hosts, ", ")}
 }
 
 // ownerOf returns the owner ID of an existing record, whatever the prefix of its ownership record, or "".

@@ -135,8 +135,9 @@ type Match struct {
 	AnnotationFilter   string   `yaml:"annotationFilter" help:"selector for its annotations"`
 	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"selector for the labels of a Gateway of the route"`
 
-	// Internal is omitted from JSON if it is not set, so that it does not change the stored fingerprints of other configurations.
-	Internal *bool `yaml:"internal" json:",omitempty" help:"true: only internal names of Services, which are those of internal-hostname, of an internal load balancer, or of a headless Service's pods; false: only other names"`
+	// These are omitted from JSON if they are not set, so that they do not change the stored fingerprints of other configurations.
+	Generated *bool `yaml:"generated" json:",omitempty" help:"true: only names that external-dns's fqdnTemplate has made for a Service or an Ingress; false: only other names"`
+	Internal  *bool `yaml:"internal" json:",omitempty" help:"true: only internal names of Services, which are those of internal-hostname, of an internal load balancer, or of a headless Service's pods; false: only other names"`
 }
 
 // Overrides defines which annotations on objects are honoured. Their properties are never published.

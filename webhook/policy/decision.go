@@ -112,6 +112,7 @@ func (d *Decision) Outcome() string {
 		what += ", the wildcard is only under tls or in a listener"
 	case d.Rule == Implied:
 		what += ", only a certificate needs the name, and its own object is not published"
+	case d.Rule == Override && len(d.Claims) == 1 && d.Claims[0].Ref == configurationRef(): // it has no annotations
 	case d.Rule == Override:
 		what += " by annotation"
 	case d.Rule == NoRule:

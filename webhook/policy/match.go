@@ -47,6 +47,7 @@ func (r *rule) matchObject(req *request, host string) certainty {
 		r.matchGateways(req, host),
 		r.matchServiceType(req),
 		r.matchInternal(req, host),
+		r.matchGenerated(req, host),
 		matchPairs(r.labels, c.Labels, req),
 		matchSelector(r.selectors.labels, c.Labels, req),
 		matchPairs(r.annotations, c.Annotations, req),
@@ -91,6 +92,21 @@ func (r *rule) matchInternal(req *request, host string) certainty {
 	case req.claim.Kind == "service" && req.isUnreadable():
 		return maybe
 	case *r.internal == req.claim.IsInternalHost(host):
+		return yes
+	}
+	return no
+}
+
+// matchGenerated only considers Services and Ingresses. Other kinds can have names from other objects, such as a Gateway.
+func (r *rule) matchGenerated(req *request, host string) certainty {
+	if r.generated == nil {
+		return yes
+	}
+	showsAllNames := req.claim.Kind == "service" || req.claim.Kind == "ingress"
+	switch isGenerated := showsAllNames && req.state == retention.Reported && !req.claim.Requests(host); {
+	case showsAllNames && req.isUnreadable():
+		return maybe
+	case *r.generated == isGenerated:
 		return yes
 	}
 	return no

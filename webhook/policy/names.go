@@ -16,6 +16,8 @@ type Names struct {
 	Exclusive    *bool   `yaml:"exclusive" help:"a name belongs to one namespace: the one that published it, or else that of the oldest object that requests it; on by default"`
 	KnownClasses bool    `yaml:"knownClasses" help:"names of an Ingress are held if its class does not exist in the cluster, because a misspelt class could publish them in the wrong view. In clusters without IngressClasses, every class is allowed"`
 	Allow        []Grant `yaml:"allow" help:"which namespaces may publish which names; if it is set, no other names are allowed"`
+	// TakeOver is omitted from JSON, because it has no effect on the rules, whose fingerprints are stored.
+	TakeOver []Takeover `yaml:"takeOver" json:"-" help:"names whose existing records are taken over once, if these have no owner"`
 	// FromCertificates is omitted from JSON if it is false, so that it does not change the stored fingerprints of other configurations.
 	FromCertificates bool `yaml:"fromCertificates" json:",omitempty" help:"treat cert-manager's solvers, and hosts that are only under tls or in a listener, like all other requests, as external-dns does"`
 }
@@ -40,6 +42,7 @@ func (n Names) ReadsLabels() bool {
 }
 
 func (n Names) validate(path string, errs *setting.Errors) {
+	validateTakeovers(path+".takeOver", n.TakeOver, errs)
 	for i, g := range n.Allow {
 		path := fmt.Sprintf("%s.allow[%d]", path, i)
 		for j, s := range g.Namespaces {

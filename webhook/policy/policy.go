@@ -53,6 +53,7 @@ type Policy struct {
 	classesInRules  []string         // the classes of Ingresses that rules mention
 	gatewaysInRules []gatewayPattern // the Gateways and listeners that rules mention
 	grants          []grant          // nil: every namespace may publish every name
+	takeovers       map[string]Takeover
 	filters         *filters
 
 	includesWithoutAddress bool                // a rule has evenWithoutAddress

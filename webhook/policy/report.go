@@ -57,7 +57,7 @@ func (hv *hostInView) noteDropBySetID(decided *verdict) {
 	switch i := slices.IndexFunc(hv.requests, func(req *requestInView) bool { return req.overrides.bySetID }); {
 	case i < 0:
 	case hv.requests[i].isOfConfiguration():
-		decided.note = "only another view has a rule with evenWithoutObject for it"
+		decided.note = "no object requests it, and only another view lists it in hosts"
 	default:
 		decided.note = "the set identifier of " + refText(hv.requests[i].claim) + " names the only view that may publish it"
 	}

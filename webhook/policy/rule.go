@@ -45,7 +45,8 @@ type rule struct {
 
 	evenWithoutAddress, evenWithoutObject, keepIPv6, keepAliases bool
 
-	wildcard, internal       *bool
+	wildcard, internal, generated *bool
+
 	kinds, namespaces, hosts []pattern.Pattern
 	ingressClasses           []pattern.Pattern
 	gatewayClasses           []pattern.Pattern
@@ -71,6 +72,7 @@ func compile(c Config) *Policy {
 		fromCertificates:       c.Names.FromCertificates,
 		knownClasses:           c.Names.KnownClasses,
 		grants:                 compileGrants(c.Names.Allow),
+		takeovers:              compileTakeovers(c.Names.TakeOver),
 		filters:                c.Filters.compile(),
 		includesWithoutAddress: c.IncludesWithoutAddress(),
 		listed:                 c.listedHosts(),
@@ -137,6 +139,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		keepAliases:        r.KeepAliases,
 		wildcard:           r.Match.Wildcard,
 		internal:           r.Match.Internal,
+		generated:          r.Match.Generated,
 		namespaces:         pattern.ParseAll(r.Match.Namespaces),
 		ingressClasses:     pattern.ParseAll(r.Match.IngressClasses),
 		gatewayClasses:     pattern.ParseAll(r.Match.GatewayClasses),

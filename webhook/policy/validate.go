@@ -215,7 +215,7 @@ func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/
 // MatchesEverything reports whether no field restricts the match.
 func (m Match) MatchesEverything() bool {
 	hasAllHosts := len(m.Hosts) == 0 || slices.Contains(m.Hosts, "*")
-	byName := !hasAllHosts || m.Wildcard != nil
+	byName := !hasAllHosts || m.Wildcard != nil || m.Generated != nil
 	byObject := len(m.Kinds) > 0 || len(m.Namespaces) > 0 || len(m.ServiceTypes) > 0 || m.Internal != nil
 	byController := len(m.IngressClasses) > 0 || len(m.GatewayClasses) > 0 || m.Gateways != nil
 	byMetadata := len(m.Labels) > 0 || len(m.Annotations) > 0

@@ -57,7 +57,8 @@ rules:
   - {match: {targetCIDRs: [10.30.0.0/24]}, action: rewrite, target: online}
   - {match: {targetCIDRs: [10.40.0.0/24]}, action: rewrite, target: hosts}
   - {match: {hosts: [`+listedHost+`]}, action: rewrite, target: hub, evenWithoutObject: true}
-  - {action: drop}`),
+customIP: hub
+publish: [{kinds: [service], labels: {listed: here}}]`),
 		part(viewKind, "internal", `
 zones: [example.org]
 zonesFrom: {namespaces: [infra], selector: {matchLabels: {audience: all}, matchExpressions: [{key: audience, operator: In, values: [all]}]}}
@@ -125,6 +126,7 @@ func workingObjects() []object {
 		{Kind: "service", Hosts: []string{"combined"}, Addresses: []string{"10.30.0.1"}},
 		{Kind: "service", Hosts: []string{"prefixed"}, Addresses: []string{"10.40.0.1"}},
 		{Kind: "ingress", Class: "nginx", Namespace: excludedNamespace, Hosts: []string{"not-allowed"}, Addresses: address},
+		{Kind: "service", Hosts: []string{"selected"}, Addresses: address, Labels: texts{"listed": "here"}},
 	}
 
 	for i := range all {
@@ -200,18 +202,17 @@ func TestEverySettingIsEdited(t *testing.T) {
 			"domainFilter.parentZones", "domainFilter.regexExclude", "domainFilter.regexInclude", "externalDNS.txtSuffix",
 			"externalDNSFilters.annotationFilter", "externalDNSFilters.gatewayName",
 		},
-		"decoding replaces them with rules, which are edited": {
-			"customIP", "excludeIngressClasses", "hosts", "publish",
-		},
-		"TestAMisspelledNamespaceRemovesNothing has them": {"externalDNS.namespace", "externalDNSFilters.namespaces"},
-		"they only accept a few fixed values":             {"externalDNS.registry", "externalDNSFilters.annotationPrefixes"},
-		"encrypted records cannot be compared":            {"externalDNS.txtEncryptAESKey"},
+		"decoding replaces them with rules, which are edited": {"excludeIngressClasses", "generatedNames", "hosts"},
+		"TestAMisspelledNamespaceRemovesNothing has them":     {"externalDNS.namespace", "externalDNSFilters.namespaces"},
+		"they only accept a few fixed values":                 {"externalDNS.registry", "externalDNSFilters.annotationPrefixes"},
+		"encrypted records cannot be compared":                {"externalDNS.txtEncryptAESKey"},
 	}
 	got := slices.Concat(
 		edittest.Unedited(workingSetup(), viewKind, "", reflect.TypeFor[config.View]()),
 		edittest.Unedited(workingSetup(), targetKind, "", reflect.TypeFor[tree.Target]()),
 		edittest.Unedited(workingSetup(), settingsKind, "", reflect.TypeFor[config.File]()),
 	)
+	got = slices.DeleteFunc(got, func(field string) bool { return strings.HasPrefix(field, "publish[].") }) // as in the match of a rule
 	want := slices.Concat(slices.Collect(maps.Values(reasons))...)
 	slices.Sort(got)
 	slices.Sort(want)

@@ -192,6 +192,9 @@ func (g *generator) match() (m policy.Match) {
 			policy.Match{Internal: new(e.chance(50))},
 			policy.Match{ServiceTypes: []string{pick(e, "LoadBalancer", "ClusterIP")}})
 	}
+	if g.Installation.Template && m.Wildcard != nil { // without a further random number, which would change the history of each seed
+		m.Wildcard, m.Generated = nil, m.Wildcard
+	}
 	return m
 }
 

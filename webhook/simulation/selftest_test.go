@@ -25,6 +25,8 @@ func notGenerated() map[string]string {
 		"views.customIP":                 becomesRules,
 		"views.hosts":                    becomesRules,
 		"views.excludeIngressClasses":    becomesRules,
+		"views.generatedNames":           becomesRules,
+		"names.takeOver":                 "it changes records without an owner, which every history forbids; package view has its properties",
 		"views.rules.-":                  "it is no setting: it names the setting that implies the rule",
 		"-":                              "these fields are no settings",
 		"views.rules.name":               noEffect,

@@ -59,6 +59,7 @@ type adjuster struct {
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
 	proxied         *proxiedNames
+	takenOver       *usedTakeovers
 
 	lastError    atomic.Pointer[error]        // nil if the last Adjust has succeeded
 	noticedHosts atomic.Pointer[NoticedHosts] // of the last Adjust
@@ -122,6 +123,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	known := input.Facts
 	a.facts.addZones(&known, snapshot)
 	a.edits.accept(ctx, known)
+	a.takenOver.update(ctx, &a.adjustSettings, snapshot)
 	in.add(a.rules.ListedEndpoints(known.Covers))
 	in.expect(a.confirm(ctx, backlog, in, known))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
@@ -193,6 +195,6 @@ func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
 		requested:       make([]deletion.Key, 0, nameCount),
 		comparesRecords: a.thorough || a.mismatches.comparisonDue(nameCount, time.Now()),
 
-		deletedBehindProxy: a.proxied.deletedIn(snapshot),
+		deletedBehindProxy: a.proxied.deletedIn(snapshot), takingOver: map[hostKey]bool{},
 	}
 }

@@ -39,6 +39,7 @@ type adjusting struct {
 	requested   []deletion.Key // the keys of the endpoints in the response
 	refused     []refusal
 	differences []difference
+	takingOver  map[hostKey]bool // see takeOver
 }
 
 // decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
@@ -136,12 +137,16 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	refused = slices.Concat(refused, besideAddresses, notOwned)
 	a.refused = append(a.refused, refused...)
 
-	var reclaimed []*endpoint.Endpoint
+	var reclaimed, taken []*endpoint.Endpoint
+	if len(a.rules.Takeovers()) > 0 {
+		taken = a.takeOver(out, keptUnchanged(decided.Decisions, refused))
+	}
 	if a.comparesRecords {
 		kept := keptUnchanged(decided.Decisions, refused)
 		var differences []difference
 		differences, reclaimed = a.comparer.findDifferences(out, kept)
-		a.differences = append(a.differences, differences...)
+		isSolved := func(d difference) bool { return a.takingOver[hostKey{d.view.Name, d.existing.DNSName}] }
+		a.differences = append(a.differences, slices.DeleteFunc(differences, isSolved)...)
 		a.handOver(out, kept)
 	}
 	for _, e := range out {
@@ -153,7 +158,7 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	for _, e := range reclaimed {
 		e.SetIdentifier += besideSuffix
 	}
-	respond(out)
+	respond(append(out, taken...))
 	return nil
 }
 
@@ -187,7 +192,7 @@ func (a *adjusting) decidedUpTo(kept retained) time.Time {
 // stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
 func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
 	allDecided := a.adjuster.allDecided // the stored function must not keep a, and with it the request, in memory
-	stable := !a.otherSources && !kept.isPending && a.facts.tenures.get().Due.IsZero() &&
+	stable := !a.otherSources && !kept.isPending && len(a.takingOver) == 0 && a.facts.tenures.get().Due.IsZero() &&
 		!slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 	return func() bool { return stable && insync.Predictable(claims) && allDecided(claims) }

@@ -70,6 +70,9 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if isBeside && as != roleNew {
 		return // an old record with the suffix only exists in the cache of external-dns (--txt-cache-interval)
 	}
+	if isBeside && isOnlyTakenOver(e) {
+		return // the record exists, and only gets an ownership record
+	}
 	v, setID, ok := in.views.ViewOf(id)
 	if !ok {
 		in.entries = append(in.entries, &write.Entry{

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -274,10 +275,10 @@ func (d *difference) explain(snapshot *zones.Snapshot) (reason, why string, orig
 	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot)
 	if txt == nil && d.needsPrefix {
 		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, " + apex.PrefixAdvice +
-			", and then run `spokedns takeover`", nil
+			", and then run " + takeoverOf(d.existing.DNSName), nil
 	}
 	willBeRestored := originalLabels != nil
-	reason, why = mismatchReason(d.view, txt, isForExisting, willBeRestored)
+	reason, why = mismatchReason(d.view, []string{d.existing.DNSName}, txt, isForExisting, willBeRestored)
 	return reason, why, originalLabels
 }
 
@@ -293,19 +294,19 @@ func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why s
 	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. %s", txt.Name, zones.OwnerIDIn(txt), why)
 }
 
-// WhyNotOwned returns why external-dns would not update a record that is not its own. txt is its ownership record, or nil.
-func WhyNotOwned(v *zones.View, txt *backend.RRset) string {
+// WhyNotOwned returns why external-dns would not update hosts that are not its own. txt is the ownership record of one, or nil.
+func WhyNotOwned(v *zones.View, txt *backend.RRset, hosts []string) string {
 	const isForExisting, willBeRestored = true, false
-	_, why := mismatchReason(v, txt, isForExisting, willBeRestored)
+	_, why := mismatchReason(v, hosts, txt, isForExisting, willBeRestored)
 	return why
 }
 
 // mismatchReason returns why external-dns does not update an existing record: reason is for metrics, why for users. txt is the name's
 // ownership record, or nil. It is either for the existing record, or for one of another type that a user has replaced.
-func mismatchReason(v *zones.View, txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {
+func mismatchReason(v *zones.View, hosts []string, txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {
 	switch {
 	case txt == nil:
-		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, run `spokedns takeover`"
+		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, run " + takeoverOf(hosts...)
 	case willBeRestored:
 		return mismatchReplaced, fmt.Sprintf("the record was replaced manually; the one with ownership record %s is restored now", txt.Name)
 	case !isForExisting:
@@ -317,6 +318,18 @@ func mismatchReason(v *zones.View, txt *backend.RRset, isForExisting, willBeRest
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
 		"%s. If it no longer runs, use `spokedns takeover --from-owner=%s`",
 		txt.Name, zones.OwnerIDIn(txt), adviceForTakenName(v), shell.Quote(zones.OwnerIDIn(txt)))
+}
+
+// takeoverOf returns the command that takes over some hosts. For many, it is the one that offers all names.
+func takeoverOf(hosts ...string) string {
+	const maxHosts = 5
+	command := "spokedns takeover"
+	if hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); len(hosts) <= maxHosts {
+		for _, host := range hosts {
+			command += " " + shell.Quote(strings.ReplaceAll(host, "*", `\*`))
+		}
+	}
+	return "`" + command + "`"
 }
 
 // forgetRequested forgets the differences that the changes of an Apply correct: external-dns only changes records that it owns.

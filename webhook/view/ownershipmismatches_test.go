@@ -197,7 +197,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 
 	log := dns.rig.log.String()
 	for _, want := range []string{
-		"run `spokedns takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
+		"run `spokedns takeover nobodys.example.org`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
 		`ownership record a-moved.example.org names owner \"hub\"`,
 	} {
 		if n := strings.Count(log, want); n != 1 {

@@ -106,7 +106,7 @@ func (p *Provider) connectRequests() {
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
 		repeats: &p.repeats, externalDNS: &p.externalDNS, updater: &p.updater, deletions: p.deletions, obstacles: &p.obstacles,
-		heartbeats: p.heartbeats, proxied: &p.proxied,
+		heartbeats: p.heartbeats, proxied: &p.proxied, takenOver: &p.takenOver,
 		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready, changed: c.SharingChanged},
 	}
 	p.applier = &applier{

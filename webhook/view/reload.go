@@ -29,6 +29,7 @@ type lasting struct {
 	tenures            tenures
 	restore            restore
 	proxied            proxiedNames
+	takenOver          usedTakeovers
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory
 	yields             clusters.Yields

@@ -232,47 +232,32 @@ data:
       kinds:
       - ingress
       - service
-    targets:
-      hub:
-        static:
-        - 203.0.113.10
     views:
-    - addresses: public
-      backend:
+    - backend:
         rfc2136:
           servers:
           - 192.0.2.53:53
           tsig:
             name: externaldns
             secretFile: /etc/tsig/secret
-      name: public
-      rules:
-      - action: drop
-        match:
-          wildcard: true
-      - action: rewrite
-        match:
-          ingressClasses:
-          - public
-        target: hub
-      - action: rewrite
-        match:
-          gateways:
-          - network/external
-        target: hub
-      - action: rewrite
-        keepAliases: true
-        match:
-          kinds:
-          - service
-          - crd
-          labels:
-            dns: public
-        target: hub
-      - action: drop
+      customIP: 203.0.113.10
+      excludeIngressClasses:
+      - nginx-internal
+      name: default
+      publish:
+      - ingressClasses:
+        - public
+      - gateways:
+        - network/external
+      - kinds:
+        - service
+        - crd
+        labels:
+          dns: public
+      ttl: 5m
       zones:
       - example.org
-    # checksum/startup: 4430e5f5861c884f
+    # checksum/startup: a76c621a47863230
 ---
 # This role also owns the DNSNames, so Kubernetes deletes them with it.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -486,7 +471,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         kubectl.kubernetes.io/default-container: webhook
-        checksum/startup: "4430e5f5861c884f"
+        checksum/startup: "a76c621a47863230"
     spec:
       serviceAccountName: spokedns-webhook
       enableServiceLinks: false
@@ -518,7 +503,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
-            - {name: STARTUP_CHECKSUM, value: "4430e5f5861c884f"}
+            - {name: STARTUP_CHECKSUM, value: "a76c621a47863230"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

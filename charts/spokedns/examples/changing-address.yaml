@@ -4,22 +4,15 @@ global: {spokednsRegistry: registry.example.org/spokedns}
 install: {ipcontroller: true}
 webhook:
   externalDNS:
-    sources: [ingress, crd]   # add gateway-httproute if the Gateway API is installed
+    sources: [ingress, crd] # add gateway-httproute if the Gateway API is installed
     managedRecordTypes: [A, AAAA, CNAME, MX, TXT]
     txtOwnerId: home
-  secrets:
-    - {secretName: gandi, mountPath: /etc/gandi}
+  zones: [home.example.org]
+  backend: {gandi: {secretName: gandi}}
+  customIP: site
+  publish: # nothing else is public
+    - {ingressClasses: [public]}
+    - {gateways: [network/external]}
+    - {kinds: [service, crd], labels: {dns: public}} # crd: DNSEndpoints
   config:
-    views:
-      public:
-        zones: [home.example.org]
-        backend:
-          gandi: {personalAccessTokenFile: /etc/gandi/token}
-        rules: # set the class of your public Ingresses, and your public Gateway
-          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
-          - {match: {ingressClasses: [public]}, action: rewrite, target: site}
-          - {match: {gateways: [network/external]}, action: rewrite, target: site}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site, keepAliases: true} # crd: DNSEndpoints
-          - {action: drop}
-    targets:
-      site: {wanIP: {}}
+    targets: {site: {wanIP: {}}} # all addresses that ipcontroller detects

@@ -20,4 +20,3 @@ webhook:
             endpoints: ["https://etcd.dns.example.org:2379"]
             tls: {caFile: /etc/etcd-client/ca.crt, certFile: /etc/etcd-client/tls.crt, keyFile: /etc/etcd-client/tls.key}
             wildcardLabel: _wildcard
-        rules: [{action: keep}]

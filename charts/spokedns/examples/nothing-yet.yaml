@@ -14,9 +14,7 @@ internalDNS:
   zones:
     example.org: {nameServers: [{hostname: ns1.example.org, ipv4Addresses: [10.0.0.53]}]}
 webhook:
-  externalDNS:
-    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
-    txtOwnerId: cluster-1
+  externalDNS: {txtOwnerId: cluster-1}
   secrets:
     - {secretName: public-dns-tsig, mountPath: /etc/public-dns}
     - {secretName: internal-dns-tsig, mountPath: /etc/internal-dns}
@@ -28,21 +26,14 @@ webhook:
           rfc2136:
             servers: ["public-dns-primary:53"]
             tsig: {name: tsig, secretFile: /etc/public-dns/key}
-        addresses: public # never a private address
-        rules: # set the class of your public Ingresses, and your public Gateway
-          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
-          - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
-          - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
-          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world,
-             keepAliases: true, evenWithoutAddress: true}
-          - {action: drop}
+        customIP: 203.0.113.10
+        publish: # nothing else is public
+          - {ingressClasses: [public]}
+          - {gateways: [network/external]} # with the source gateway-httproute in externalDNS.sources
+          - {kinds: [service, crd], labels: {dns: public}} # crd: DNSEndpoints, with the source crd
       internal:
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: internal-dns}}}
         backend:
           rfc2136:
             servers: ["internal-dns-primary:53"]
             tsig: {name: tsig, secretFile: /etc/internal-dns/key}
-        rules: [{action: keep}]
-    targets:
-      world: {static: ["203.0.113.10"]}

@@ -4,6 +4,7 @@ global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
   zones: [example.org]
   customIP: 203.0.113.10
+  excludeIngressClasses: [nginx-internal]
   backend:
     azuredns: {subscriptions: [00000000-0000-0000-0000-000000000000], resourceGroups: [dns]}
   identity:

@@ -36,9 +36,7 @@
 {{- $view := dict "zones" .Values.zones "backend" (deepCopy .Values.backend) "ttl" (regexReplaceAll "^[0-9]+$" $ttl "${0}s") -}}
 {{- range list "customIP" "hosts" "publish" -}}{{- if get $given . -}}{{- $_ := set $view . (get $.Values .) -}}{{- end -}}{{- end -}}
 {{- if hasKey .Values.backend "coredns" -}}
-{{- if $others -}}
-{{- fail "backend.coredns: must be in config.views if there are other views, which would otherwise get the names that it generates (docs/backends/coredns.md)" -}}
-{{- end -}}
+{{- range omit $views "default" -}}{{- if kindIs "map" . -}}{{- $_ := set . "generatedNames" (dig "generatedNames" false .) -}}{{- end -}}{{- end -}}
 {{- include "webhook.addOwnNames" (dict "root" . "view" $view) -}}
 {{- end -}}
 {{- range $name, $value := $more -}}{{- $_ := set $view $name $value -}}{{- end -}}

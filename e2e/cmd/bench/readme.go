@@ -3,10 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -73,32 +70,18 @@ type values struct {
 
 // readmeValues returns the values of the README, for the zone and the name server of the benchmark.
 func readmeValues() (values, error) {
-	var file struct {
-		Webhook struct {
-			Config struct {
-				Targets map[string]struct {
-					Static []string `json:"static"`
-				}
-				Views map[string]map[string]any
-			}
-		}
-	}
-	text, err := os.ReadFile(filepath.Join(stack.Root(), "charts", "spokedns", "examples", "quickstart.yaml"))
-	if err := errors.Join(err, yaml.Unmarshal(text, &file)); err != nil {
+	view, firewall, err := stack.ReadmeView()
+	if err != nil {
 		return values{}, err
-	}
-	targets, view := file.Webhook.Config.Targets, file.Webhook.Config.Views["public"]
-	if view == nil || len(targets["firewall"].Static) != 1 {
-		return values{}, errors.New("quickstart.yaml: must have the view public, and the target firewall with one address")
 	}
 	config := func(nameServer string) string {
 		var backend map[string]any
 		_ = yaml.Unmarshal([]byte(stack.RFC2136Backend(benchKey(), nameServer)), &backend) // the webhook would report an empty backend
-		view["name"], view["zones"], view["backend"] = "public", []string{appsZone}, backend
-		text, _ := yaml.Marshal(map[string]any{"targets": targets, "views": []any{view}}) // all values are from YAML
+		view["zones"], view["backend"] = []string{appsZone}, backend
+		text, _ := yaml.Marshal(map[string]any{"views": []any{view}}) // all values are from YAML
 		return string(text)
 	}
-	return values{config: config, sources: []string{"ingress", "service"}, firewall: targets["firewall"].Static[0]}, nil
+	return values{config: config, sources: []string{"ingress", "service"}, firewall: firewall}, nil
 }
 
 // measurePeer lets external-dns alone publish all Ingresses, and then calls measure. Without measure, it returns the time from

@@ -42,7 +42,8 @@ func startSite(t *testing.T) *site {
 	// Pebble connects to the firewall's address, so the public controller has that address itself.
 	firewall := map[string]any{"static": []string{s.Public.Address}}
 	s.Publish(edgetest.Policy{
-		Public:   edgetest.UsualRules(t),
+		Publish:  edgetest.UsualNames(t),
+		CustomIP: "firewall",
 		Internal: edgetest.KeepAll(),
 		Targets:  map[string]any{"firewall": firewall},
 	})

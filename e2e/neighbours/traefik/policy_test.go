@@ -40,11 +40,11 @@ spec: {hostnames: [%[1]s.example.org], parentRefs: [{namespace: network, name: %
 `, name, gateway)
 }
 
-func TestUsualRules(t *testing.T) {
+func TestUsualNames(t *testing.T) {
 	t.Parallel()
 	s := edgetest.Start(t)
 	public, internal := s.PublicDNS.Addr, s.InternalDNS.Addr
-	s.Publish(edgetest.Policy{Public: edgetest.UsualRules(t), Targets: shownTargets(t, "firewall")})
+	s.Publish(edgetest.Policy{Publish: edgetest.UsualNames(t), CustomIP: "firewall", Targets: shownTargets(t, "firewall")})
 	s.Apply(edgetest.Ingress("shop", "public", "shop.example.org"))
 	s.Apply(edgetest.Ingress("admin", "internal", "admin.example.org"))
 	s.Apply(httpRoute("api", "external"))
@@ -93,13 +93,13 @@ func TestUsualRules(t *testing.T) {
 
 func TestRulesByGateway(t *testing.T) {
 	t.Parallel()
-	const heading, external, internal = "Rules by Gateway", "203.0.113.20", "10.0.0.20"
+	const heading, external, internal = "By Gateway", "203.0.113.20", "10.0.0.20"
 	s := edgetest.Start(t)
 	s.Public.SetAddresses(external)
 	s.Internal.SetAddresses(internal)
 	s.Public.AwaitGateway(external)
 	s.Internal.AwaitGateway(internal)
-	s.Publish(edgetest.Policy{Public: shownRules(t, heading)})
+	s.Publish(edgetest.Policy{Publish: edgetest.Value[[]any](edgetest.Shown(t, page, heading, "publish:"), "publish")})
 	s.Apply(edgetest.Shown(t, page, heading, "kind: HTTPRoute").Text)
 
 	s.AwaitAnswer(s.InternalDNS.Addr, "api.example.org", internal, external)

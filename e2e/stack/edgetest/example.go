@@ -57,8 +57,8 @@ func Value[T any](e Example, path string) T {
 // Rules are the rules of a view, as decoded from YAML.
 type Rules = []any
 
-// UsualRules returns the public rules that the manual recommends. They need the target firewall.
-func UsualRules(t *testing.T) Rules {
+// UsualNames returns the value of publish that the manual recommends.
+func UsualNames(t *testing.T) []any {
 	t.Helper()
-	return Value[Rules](Shown(t, "docs/policy.md", "The usual public rules", "rules:"), "webhook.config.views.public.rules")
+	return Value[[]any](Shown(t, "docs/policy.md", "The usual public names", "publish:"), "webhook.publish")
 }

@@ -16,7 +16,9 @@ import (
 // Policy has the rules and targets of the webhook, as decoded from YAML.
 type Policy struct {
 	Public   Rules
-	Internal Rules // default: KeepAll
+	Publish  []any  // of the public view; default: all names
+	CustomIP string // of the public view
+	Internal Rules  // default: KeepAll
 	Targets  map[string]any
 	// OwnZones is the directory of a third view with the internal rules, which the chart calls the backend coredns. Default: no such view.
 	OwnZones string
@@ -31,10 +33,11 @@ func (s *Site) Publish(p Policy) {
 	if p.Internal == nil {
 		p.Internal = KeepAll()
 	}
-	views := []any{
-		s.view("public", stack.RFC2136Backend(s.PublicDNS.Key, s.PublicDNS.Addr), p.Public),
-		s.view("internal", stack.RFC2136Backend(s.InternalDNS.Key, s.InternalDNS.Addr), p.Internal),
+	public := s.view("public", stack.RFC2136Backend(s.PublicDNS.Key, s.PublicDNS.Addr), p.Public)
+	if p.Publish != nil {
+		public["publish"], public["customIP"] = p.Publish, p.CustomIP
 	}
+	views := []any{public, s.view("internal", stack.RFC2136Backend(s.InternalDNS.Key, s.InternalDNS.Addr), p.Internal)}
 	if p.OwnZones != "" {
 		views = append(views, s.view("own", fmt.Sprintf("file: {directory: %q, localServer: ns.*}", p.OwnZones), p.Internal))
 	}

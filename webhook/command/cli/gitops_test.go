@@ -569,7 +569,7 @@ func TestPlanLikeARelease(t *testing.T) {
 	// A flag gets the wrong kind of file.
 	values := tempFile(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
 	for _, flag := range []string{"--config=", "--like="} {
-		wantPlan(t, noStdin, []string{"-f", manifests, flag + values}, exitError, "these are Helm values", "helm template dns charts/spokedns")
+		wantPlan(t, noStdin, []string{"-f", manifests, flag + values}, exitError, "these are Helm values", "spokedns plan --values=")
 	}
 	wantPlan(t, noStdin, []string{"-f", manifests, "--config=" + old}, exitError, "--like="+old)
 }

@@ -289,7 +289,7 @@ func rowsOf(f config.Field, key string, v reflect.Value, flags flagsBySetting) [
 // nestedRows describes the settings inside the value of a key.
 func nestedRows(key string, v reflect.Value, flags flagsBySetting) []row {
 	inner, suffix := nestedStruct(v.Type())
-	if inner == nil {
+	if inner == nil || strings.HasSuffix(key, ".publish") { // its entries have the fields of a rule's match
 		return nil
 	}
 	if v.Kind() == reflect.Struct {
@@ -499,8 +499,8 @@ func checkExample(src string) error {
 	case keys["views"] != nil: // a complete configuration
 	case keys["backend"] != nil:
 		src = view + indented
-	case keys["rules"] != nil && keys["targets"] == nil:
-		src = view + "  backend: {memory: {}}\n" + indented + targets
+	case (keys["rules"] != nil || keys["publish"] != nil) && keys["targets"] == nil:
+		src = view + "  backend: {memory: {}}\n  customIP: firewall\n" + indented + targets
 	default:
 		src = view + "  backend: {memory: {}}\n" + src
 	}

@@ -52,11 +52,7 @@ var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
 
 // classifyDiff decides by their content which path of --diff has the old configuration, and which the old manifests. The file of a
 // release can have both. current is the release of --like, or nil.
-func (opts *flags) classifyDiff(current *release.Release) (*base, error) {
-	var paths []*oldPath
-	for _, name := range opts.Diff {
-		paths = append(paths, opts.readOldPath(name, current))
-	}
+func (opts *flags) classifyDiff(paths []*oldPath, current *release.Release) (*base, error) {
 	oldRelease := smallestRelease(paths)
 	b := &base{configPath: oldRelease}
 	releaseHasManifests := oldRelease != nil && len(paths) == 1 && opts.releaseFileHasManifests(oldRelease.release, current)
@@ -102,15 +98,29 @@ func sameKindError(first, second *oldPath, kind string) error {
 		"and with --file one existing folder or file with manifests", first.name, second.name, kind)
 }
 
-// readOldPath reads one path of --diff.
-func (opts *flags) readOldPath(name string, current *release.Release) *oldPath {
-	info, err := os.Stat(name)
-	p := &oldPath{name: name, folder: err == nil && info.IsDir()}
-	p.content, p.err = manifest.ReadFile(name)
-	if p.err == nil && current != nil {
-		p.release, _ = release.Parse(name, p.content, opts.Namespace) // a file that is no release has manifests or a configuration
+// readOldPaths reads the paths of --diff.
+func (opts *flags) readOldPaths(current *release.Release) (paths []*oldPath) {
+	for _, name := range opts.Diff {
+		info, err := os.Stat(name)
+		p := &oldPath{name: name, folder: err == nil && info.IsDir()}
+		p.content, p.err = manifest.ReadFile(name)
+		if p.err == nil && current != nil {
+			p.release, _ = release.Parse(name, p.content, opts.Namespace) // a file that is no release has manifests or a configuration
+		}
+		paths = append(paths, p)
 	}
-	return p
+	return paths
+}
+
+// String names the base in messages.
+func (b *base) String() string {
+	var names []string
+	for _, p := range []*oldPath{b.manifests, b.configPath} {
+		if p != nil {
+			names = append(names, p.name)
+		}
+	}
+	return "the former state (" + strings.Join(slices.Compact(names), ", ") + ")"
 }
 
 // takesAsManifests reports whether a path has manifests, or is an empty file while the base already has a configuration.
@@ -133,9 +143,9 @@ func (opts *flags) releaseFileHasManifests(old, current *release.Release) bool {
 	return len(opts.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOutsideRelease)
 }
 
-// readOld reads what --diff names. For the rest, the base has the current settings and configuration.
-func (opts *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, error) {
-	b, err := opts.classifyDiff(settings.Release)
+// readOld returns the base in some paths. For the rest, the base has the current settings and configuration.
+func (opts *flags) readOld(paths []*oldPath, settings *dryrun.Settings, f *config.File) (*base, error) {
+	b, err := opts.classifyDiff(paths, settings.Release)
 	if err != nil {
 		return nil, err
 	}

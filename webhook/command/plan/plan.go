@@ -22,15 +22,16 @@ import (
 
 const about = `Show what external-dns and the webhook would change in DNS, without changing it.
 
-    spokedns plan --like=release.yaml --file=manifests/
-    spokedns plan --like=release.yaml --file=new/ --diff=old/ --diff=old.yaml
+    spokedns plan --values=common.yaml --values=prod.yaml
+    spokedns plan --values=my-values.yaml --file=new/ --diff=old/
     spokedns plan --config=views.yaml --like=deployment/external-dns -n dns
 
-release.yaml is the output of helm template. Without the chart, use --config or
---zone. The first command plans manifests for empty zones. The second shows what
-a pull request changes. Both need neither a cluster nor DNS. The third reads the
-cluster and the zones. Without a configuration and files, the plan is made in
-the pod of the installed release. Flags of external-dns follow after --:
+The first command shows what these Helm values would change in the installed
+release. The second needs no cluster, and shows what a pull request changes.
+Without --diff, it plans the manifests for empty zones. The third is for a
+webhook without the chart, and reads the zones. Without any of these flags, the
+plan is made in the pod of the installed release, and reads the zones, too.
+Flags of external-dns follow after --:
 
     spokedns plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
 
@@ -42,9 +43,10 @@ requested. With --diff, only problems that the change causes count.`
 
 // flags are the flags of plan in addition to those of the webhook.
 type flags struct {
+	Values  []string       `env:"-" sep:"none" group:"Command" placeholder:"FILE" help:"Plan for these Helm values, with the chart of this program. Later files override earlier ones."`
 	File    []string       `short:"f" env:"-" group:"Command" placeholder:"PATH" help:"Plan for manifests instead of a cluster: files, folders, or - for standard input."`
 	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address that rules and filters see for objects of manifests that have none."`
-	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests, or of another release or configuration file, instead of with the zones. Give it twice for both."`
+	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests, or of other values, another release or configuration file, instead of with the zones. Repeat it for both."`
 	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is rejected, held, pending, not owned by external-dns, or has an invalid annotation. Manifests that must be rendered first are an error."`
 	Empty   *bool          `name:"empty-zones" negatable:"" env:"-" group:"Command" help:"Assume empty zones instead of reading them. This is the default for manifests with the configuration of a release."`
 	Answer  netip.AddrPort `env:"-" group:"Command" placeholder:"ADDRESS:PORT" help:"Then run DNS servers with the planned zones until interrupted: the first view has this port, each further view the next one."`
@@ -123,18 +125,22 @@ func (opts *flags) exitStatus(p *preview.Plan) error {
 
 // needsThisComputer reports whether flags name files or ports, which a pod does not have.
 func (opts *flags) needsThisComputer() bool {
-	return len(opts.File)+len(opts.Diff) > 0 || opts.Answer.IsValid()
+	return len(opts.Values)+len(opts.File)+len(opts.Diff) > 0 || opts.Answer.IsValid()
 }
 
 // simulate returns the plan, and its dry run, which the caller must stop.
 func (opts *flags) simulate(
 	ctx context.Context, settings *dryrun.Settings, stdin io.Reader,
 ) (*dryrun.Session, *preview.Plan, error) {
+	oldPaths, err := opts.readReleases(ctx, settings)
+	if err != nil {
+		return nil, nil, err
+	}
 	f, err := opts.configuration(settings)
 	if err != nil {
 		return nil, nil, err
 	}
-	old, err := opts.readOld(settings, f)
+	old, err := opts.readOld(oldPaths, settings, f)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -152,7 +158,7 @@ func (opts *flags) simulate(
 
 	oldZones, err := old.publish(ctx, f, settings)
 	if err != nil {
-		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(opts.Diff, " --diff="), err)
+		return nil, nil, fmt.Errorf("%s: %w", old, err)
 	}
 	planned, err := settings.Start(ctx, f)
 	if err != nil {
@@ -209,14 +215,37 @@ func (opts *flags) preview(ctx context.Context, planned *dryrun.Session, other m
 	return p, nil
 }
 
-// configuration returns the configuration to plan with, and sets whether its zones are read.
-func (opts *flags) configuration(settings *dryrun.Settings) (*config.File, error) {
-	if err := settings.ReadRelease(opts.Like); err != nil {
+// readReleases sets the release of --values or --like, if there is one, and returns what the plan compares with.
+func (opts *flags) readReleases(ctx context.Context, settings *dryrun.Settings) ([]*oldPath, error) {
+	if len(opts.Values) == 0 {
+		err := settings.ReadRelease(opts.Like)
+		return opts.readOldPaths(settings.Release), err
+	}
+	if opts.Object != "" || opts.Pod != "" || !settings.Invocation.ForgetVariables() || settings.Invocation.Config != "" {
+		return nil, errors.New("--values: must not be combined with --like, --pod, --config or --zone, because the values have all settings")
+	}
+	d, err := opts.destinationOf(ctx, settings.Invocation)
+	if err != nil {
 		return nil, err
 	}
+	if settings.Release, err = opts.renderValues(d); err != nil {
+		return nil, err
+	}
+	switch comparesWithInstalled := len(opts.File)+len(opts.Diff) == 0 && opts.Empty == nil; {
+	case comparesWithInstalled && d.installed != nil:
+		settings.Notes = append(settings.Notes, "this compares with "+d.installed.name)
+		return []*oldPath{d.installed}, nil
+	case comparesWithInstalled:
+		settings.Notes = append(settings.Notes, "no release with the webhook is installed, so all names are new")
+	}
+	return d.withOldValues(opts.readOldPaths(settings.Release)), nil
+}
+
+// configuration returns the configuration to plan with, and sets whether its zones are read.
+func (opts *flags) configuration(settings *dryrun.Settings) (*config.File, error) {
 	in := settings.Invocation
 	if settings.ConfiguredByRelease() {
-		settings.EmptyZones = len(opts.File) > 0 // only the release's pod has the credentials to read the zones
+		settings.EmptyZones = len(opts.File)+len(opts.Values) > 0 // only the release's pod has the credentials to read the zones
 	} else if in.Config == "" && in.Classic.Backend == "" {
 		in.Classic.Backend = "memory"
 		settings.EmptyZones = true

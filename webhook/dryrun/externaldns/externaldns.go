@@ -21,8 +21,6 @@ import (
 	"sigs.k8s.io/external-dns/registry/txt"
 	"sigs.k8s.io/external-dns/source"
 	"sigs.k8s.io/external-dns/source/annotations"
-
-	"github.com/spokedns/spokedns/internal/ownership"
 )
 
 // ExternalDNS is an external-dns that reads the objects of a cluster.
@@ -104,72 +102,15 @@ func parse(args []string) (*upstream.Config, error) {
 // OwnerID returns the owner ID of its records.
 func (e *ExternalDNS) OwnerID() string { return e.config.TXTOwnerID }
 
-// Unowned returns the existing records that prevented the last synchronization from publishing a name, because external-dns does not own
-// them. Each has the requesting object as a label, and no values.
-func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
-	managed, excluded := e.config.ManagedDNSRecordTypes, e.config.ExcludeDNSRecordTypes
-	desired := make(map[endpoint.EndpointKey]*endpoint.Endpoint, len(e.desired))
-	for _, d := range e.desired {
-		if plan.IsManagedRecord(d.RecordType, managed, excluded) {
-			desired[planKey(d)] = d
-		}
-	}
-	for _, c := range e.current {
-		isOwned := c.IsOwnedBy(e.OwnerID()) && !e.unrecognizedAliases[c.Key()]
-		if d := desired[planKey(c)]; d != nil && !isOwned && e.filter.Match(d.DNSName) {
-			labels := endpoint.Labels{endpoint.ResourceLabelKey: d.Labels[endpoint.ResourceLabelKey], ownership.TakenOver: "true"}
-			if kept := d.Labels[ownership.KeepsProperties]; kept != "" {
-				labels[ownership.KeepsProperties] = kept
-			}
-			all = append(all, &endpoint.Endpoint{
-				DNSName: c.DNSName, RecordType: c.RecordType, SetIdentifier: c.SetIdentifier, ProviderSpecific: c.ProviderSpecific, Labels: labels,
-			})
-		}
-	}
-	return all
+// Compared returns the requested and the existing records of the last synchronization. The caller must not modify them.
+func (e *ExternalDNS) Compared() (requested, existing []*endpoint.Endpoint) {
+	isIgnored := func(r *endpoint.Endpoint) bool { return !e.ManagesRecord(r.DNSName, r.RecordType) }
+	return slices.DeleteFunc(slices.Clone(e.desired), isIgnored), e.current
 }
 
-// OtherFamilies returns the keys of the address records that are not requested, at names that request the other family. external-dns
-// deletes such a record if it owns it. The name of an object that gets another address is omitted, because its other family leads to the
-// former server.
-func (e *ExternalDNS) OtherFamilies(hasObject func(host string) bool) map[endpoint.EndpointKey]bool {
-	isMoving := e.movingNames()
-	otherFamily := map[string]string{endpoint.RecordTypeA: endpoint.RecordTypeAAAA, endpoint.RecordTypeAAAA: endpoint.RecordTypeA}
-	found := map[endpoint.EndpointKey]bool{}
-	for _, d := range e.desired {
-		if other, isAddress := otherFamily[d.RecordType]; isAddress && (!isMoving[planKey(d)] || !hasObject(d.DNSName)) {
-			found[endpoint.EndpointKey{DNSName: d.DNSName, RecordType: other, SetIdentifier: d.SetIdentifier}] = true
-		}
-	}
-	for _, d := range e.desired {
-		delete(found, d.Key())
-	}
-	return found
-}
-
-// movingNames returns the planKey of each name with a record that keeps none of its values.
-func (e *ExternalDNS) movingNames() map[endpoint.EndpointKey]bool {
-	requested := make(map[endpoint.EndpointKey]endpoint.Targets, len(e.desired))
-	for _, d := range e.desired {
-		requested[d.Key()] = d.Targets
-	}
-	moving := map[endpoint.EndpointKey]bool{}
-	for _, c := range e.current {
-		exists := func(value string) bool { return slices.Contains(c.Targets, value) }
-		if values := requested[c.Key()]; values != nil && !slices.ContainsFunc(values, exists) {
-			moving[planKey(c)] = true
-		}
-	}
-	return moving
-}
-
-// planKey returns the same key for the A, AAAA and CNAME records of a name, because external-dns changes them together.
-func planKey(e *endpoint.Endpoint) endpoint.EndpointKey {
-	key := e.Key()
-	if key.RecordType == endpoint.RecordTypeAAAA || key.RecordType == endpoint.RecordTypeCNAME {
-		key.RecordType = endpoint.RecordTypeA
-	}
-	return key
+// Owns reports whether external-dns recognizes an existing record as its own.
+func (e *ExternalDNS) Owns(record *endpoint.Endpoint) bool {
+	return record.IsOwnedBy(e.OwnerID()) && !e.unrecognizedAliases[record.Key()]
 }
 
 // Synchronize runs one synchronization, like external-dns's controller. It returns the planned changes.

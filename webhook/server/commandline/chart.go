@@ -67,23 +67,22 @@ func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
 	return f, err
 }
 
-// RejectHelmValues returns an error if a file has the values of a chart.
-func RejectHelmValues(name string, content []byte) error {
+// IsHelmValues reports whether a file has the values of a chart.
+func IsHelmValues(content []byte) bool {
 	var top struct{ Views, Kind, Config, Webhook any }
 	const maxSize = 1 << 20 // Helm stores the values in a Secret
 	isYAML := len(content) <= maxSize && yaml.Unmarshal(content, &top) == nil
 	isConfigOrManifest := top.Views != nil || top.Kind != nil
-	hasValues := top.Config != nil || top.Webhook != nil
-	if !isYAML || isConfigOrManifest || !hasValues {
+	return isYAML && !isConfigOrManifest && (top.Config != nil || top.Webhook != nil)
+}
+
+// RejectHelmValues returns an error if a file has the values of a chart.
+func RejectHelmValues(name string, content []byte) error {
+	if !IsHelmValues(content) {
 		return nil
 	}
-	chart := "spokedns"
-	if top.Config != nil {
-		chart = "webhook"
-	}
-	return fmt.Errorf("%s: these are Helm values, not a configuration of the webhook. Render them, and use the result:\n"+
-		"    helm template dns charts/%s --values %s > release.yaml\n    spokedns plan --like=release.yaml --file=manifests/",
-		name, chart, shell.Quote(name))
+	return fmt.Errorf("%s: these are Helm values, not a configuration of the webhook. To preview them, run:\n    spokedns plan --values=%s",
+		name, shell.Quote(name))
 }
 
 var manifestField = regexp.MustCompile(`(?m)^apiVersion:`)

@@ -104,8 +104,8 @@ func (z *zone) checkUnowned() {
 	for _, id := range slices.Sorted(maps.Keys(hostsByOwner)) {
 		hosts := hostsByOwner[id]
 		first := slices.Min(hosts)
-		z.add(Warning, "owners", describe(hosts)+": "+status.LeftAlone.Text()+": "+view.WhyNotOwned(z.content.View, ownerOf[first].Record),
-			adviceToExplain(first), hosts...)
+		why := view.WhyNotOwned(z.content.View, ownerOf[first].Record, hosts)
+		z.add(Warning, "owners", describe(hosts)+": "+status.LeftAlone.Text()+": "+why, adviceToExplain(first), hosts...)
 	}
 }
 

@@ -26,9 +26,16 @@ func chartDefaults() (sources any, interval time.Duration) {
 	return defaults["sources"], must(time.ParseDuration(defaults["interval"].(string)))
 }
 
-// longExample is the hub-and-spoke example of a cloud.
+// longExample is what the chart makes of the hub-and-spoke example of a cloud, except for the name of the top-level view.
 func longExample(service string) fields {
-	return readExample("hub-and-spoke-" + service)["config"].(fields)
+	example, top := readExample("hub-and-spoke-"+service), fields{}
+	for _, value := range []string{"zones", "backend", "customIP", "publish"} {
+		top[value] = example[value]
+	}
+	config := example["config"].(fields)
+	views := config["views"].(fields)
+	views[public], views["internal"].(fields)["zones"] = top, example["zones"]
+	return config
 }
 
 // withLongCaches is longExample with the settings that result in the fewest requests.

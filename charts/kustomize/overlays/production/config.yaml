@@ -11,12 +11,8 @@ views:
       rfc2136:
         servers: ["192.0.2.53:53"]
         tsig: {name: externaldns, secretFile: /etc/tsig/secret}
-    addresses: public # never a private address
-    rules: # set the class of your public Ingresses, and your public Gateway
-      - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
-      - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
-      - {match: {gateways: [network/external]}, action: rewrite, target: hub}
-      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, keepAliases: true} # crd: DNSEndpoints
-      - {action: drop}
-targets:
-  hub: {static: ["203.0.113.10"]} # or {wanIP: {}} for the address that ipcontroller detects
+    customIP: 203.0.113.10 # or wan for the site's changing address
+    publish: # nothing else is public
+      - {ingressClasses: [public]}
+      - {gateways: [network/external]}
+      - {kinds: [service, crd], labels: {dns: public}} # crd: DNSEndpoints

@@ -20,7 +20,7 @@ import (
 type Name struct {
 	View, Host string
 	Left       string               // why external-dns must not take ownership; "" if it can
-	Records    []*endpoint.Endpoint // the existing records to take ownership of, without their values
+	Records    []*endpoint.Endpoint // the existing records to take ownership of
 	Kept       []status.Record      // the addresses of the other family, which stay without an owner
 
 	claims []claim.Ref
@@ -215,7 +215,7 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 }
 
 // hasConfiguredName reports whether an ownership record has the current prefix, in any format that external-dns has used. external-dns
-// maintains such a record itself, and an older release may still need it.
+// maintains such a record itself.
 func (z *Zones) hasConfiguredName(e *endpoint.Endpoint) bool {
 	return slices.ContainsFunc(z.matches[z.ownershipRecords[e.Key()]], func(m ownername.Match) bool {
 		return m.Form == ownername.AsConfigured || z.configured.Name(m.Host, m.Type) == e.DNSName

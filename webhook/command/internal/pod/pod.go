@@ -58,7 +58,7 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var found [][]*corev1.Pod
-	for _, path := range searchPaths(namespace, ofContext) {
+	for _, path := range searchPaths("/api/v1", "pods", namespace, ofContext) {
 		found, err = list(ctx, api, path, name)
 		if len(found) > 0 || err != nil && !listwatch.Refused(err, http.StatusForbidden) {
 			break
@@ -85,13 +85,15 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 	return newPod(found[0], cluster, api), nil
 }
 
-// searchPaths returns where Find lists pods, in order. Without a namespace, these are default, that of the context, and all namespaces.
-func searchPaths(namespace, ofContext string) []string {
-	in := func(namespace string) string { return "/api/v1/namespaces/" + cmp.Or(namespace, "default") + "/pods" }
+// searchPaths returns where a resource is listed, in order. Without a namespace, these are default, that of the context, and all.
+func searchPaths(api, resource, namespace, ofContext string) []string {
+	in := func(namespace string) string {
+		return api + "/namespaces/" + cmp.Or(namespace, "default") + "/" + resource
+	}
 	if namespace != "" {
 		return []string{in(namespace)}
 	}
-	return slices.Compact([]string{in("default"), in(ofContext), "/api/v1/pods"})
+	return slices.Compact([]string{in("default"), in(ofContext), api + "/" + resource})
 }
 
 var errNotInstalled = errors.New("no running pod has the label " + label)

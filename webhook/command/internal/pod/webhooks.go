@@ -36,7 +36,7 @@ func (c *Connection) Webhooks(ctx context.Context, version string) (all []Webhoo
 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	paths := searchPaths(c.Namespace, namespace)
+	paths := searchPaths("/api/v1", "pods", c.Namespace, namespace)
 	releases, err := list(ctx, api, paths[len(paths)-1], "") // the widest one
 	if err != nil || len(releases) == 0 {
 		return only, namespace, nil // Ask also searches single namespaces, and explains the error

@@ -2,9 +2,5 @@
 webhook:
   identity: {azure: {clientId: 44444444-4444-4444-4444-444444444444}}
   externalDNS: {txtOwnerId: staging}
-  config:
-    views:
-      public: {zones: [staging.example.org]}
-      internal: {zones: [staging.example.org]}
-    targets:
-      firewall: {static: ["203.0.113.12"]}
+  zones: [staging.example.org]
+  customIP: 203.0.113.12

@@ -2,9 +2,5 @@
 webhook:
   identity: {google: {serviceAccount: spokedns-development@dns-public-1234.iam.gserviceaccount.com}}
   externalDNS: {txtOwnerId: development}
-  config:
-    views:
-      public: {zones: [dev.example.org]}
-      internal: {zones: [dev.example.org]}
-    targets:
-      firewall: {static: ["203.0.113.11"]}
+  zones: [dev.example.org]
+  customIP: 203.0.113.11

@@ -2,9 +2,5 @@
 webhook:
   identity: {google: {serviceAccount: spokedns-staging@dns-public-1234.iam.gserviceaccount.com}}
   externalDNS: {txtOwnerId: staging}
-  config:
-    views:
-      public: {zones: [staging.example.org]}
-      internal: {zones: [staging.example.org]}
-    targets:
-      firewall: {static: ["203.0.113.12"]}
+  zones: [staging.example.org]
+  customIP: 203.0.113.12
