@@ -212,7 +212,7 @@ func (l *ruleList) addForPublish(outcome policy.Rule) {
 	v, rewrites := l.view, outcome.Target != ""
 	outcome.EvenWithoutAddress = rewrites && l.file.Kubernetes.Enabled && !l.file.Targets.UsesOwn(outcome.Target)
 	addEntry := func(i int) {
-		r, origin := outcome, fmt.Sprintf("publish[%d]", i)
+		r, origin := outcome, fmt.Sprintf("%s[%d]", policy.OriginPublish, i)
 		r.Match = withImpliedLimits(v.Publish[i], rewrites)
 		l.aliases = append(l.aliases, alias{rulePath(l.path, len(l.rules)) + ".match", l.path + "." + origin, keepSubpaths})
 		l.add(origin, r)
@@ -233,7 +233,7 @@ func (l *ruleList) addForPublish(outcome policy.Rule) {
 	for _, i := range withAnyClass {
 		addEntry(i)
 	}
-	l.add("publish", policy.Rule{Action: policy.Drop})
+	l.add(policy.OriginPublish, policy.Rule{Action: policy.Drop})
 
 	switch {
 	case !rewrites, v.Addresses != nil, v.HasInternalName(), v.hasOnlyPrivateZones():

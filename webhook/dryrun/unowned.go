@@ -1,8 +1,11 @@
 package dryrun
 
 import (
+	"maps"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/webhook/status/report"
 
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -25,29 +28,39 @@ func (s *Session) Unowned() []*endpoint.Endpoint {
 	})
 }
 
-// takeovers returns a warning about the names that names.takeOver takes over. Without the zones, these are all that it may take over.
-func (s *Session) takeovers(p *preview.Plan) []string {
-	var hosts []string
+// takeovers returns warnings about the entries of names.takeOver. Without the zones, it names all records that they may take over.
+func (s *Session) takeovers(p *preview.Plan) (warnings []string) {
+	taken, idle := map[string]bool{}, maps.Clone(s.rules.Takeovers())
+	isAdded := func(entry policy.Takeover) bool {
+		return s.settings.base == nil || s.settings.base.rules.Takeovers()[entry.Host] != entry
+	}
 	for _, v := range p.Views {
 		for _, n := range v.Names {
 			entry, isListed := s.rules.Takeovers()[n.Host]
 			if !isListed || n.State != status.Published || !entry.IsFor(n.Object) {
 				continue
 			}
-			isAdded := s.settings.base == nil || s.settings.base.rules.Takeovers()[n.Host] != entry || n.Action == preview.Create
-			if hadNoOwner := len(n.Before) > 0 && n.OldObject == ""; hadNoOwner || s.settings.EmptyZones && isAdded {
-				hosts = append(hosts, n.Host)
+			delete(idle, n.Host)
+			mayExist := s.settings.EmptyZones && (isAdded(entry) || n.Action == preview.Create)
+			if hadNoOwner := len(n.Before) > 0 && n.OldObject == ""; hadNoOwner || mayExist {
+				taken[n.Host] = true
 			}
 		}
 	}
-	if hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); len(hosts) == 0 {
-		return nil
-	}
+	maps.DeleteFunc(idle, func(_ string, entry policy.Takeover) bool { return !isAdded(entry) })
+
 	what := "the existing records"
 	if s.settings.EmptyZones {
 		what = "any existing records without an owner"
 	}
-	return []string{"names.takeOver TAKES OVER " + what + " of " + strings.Join(hosts, ", ")}
+	if len(taken) > 0 {
+		warnings = append(warnings, "names.takeOver TAKES OVER "+what+" of "+strings.Join(slices.Sorted(maps.Keys(taken)), ", "))
+	}
+	if len(idle) > 0 {
+		warnings = append(warnings, "names.takeOver has no effect now on "+report.ListHosts(slices.Sorted(maps.Keys(idle)))+
+			": no view publishes such a name for the entry's namespace")
+	}
+	return warnings
 }
 
 // ownerOf returns the owner ID of an existing record, whatever the prefix of its ownership record, or "".

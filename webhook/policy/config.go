@@ -58,6 +58,9 @@ type Rule struct {
 	Origin string `yaml:"-" json:"-"`
 }
 
+// OriginPublish is the Origin of the rule that drops what publish does not list, and the beginning of that of each entry.
+const OriginPublish = "publish"
+
 // RuleLabel returns how messages name the rule with an index and an Origin.
 func RuleLabel(index int, origin string) string { return cmp.Or(origin, "rule "+strconv.Itoa(index+1)) }
 

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 )
 
 // decision describes a verdict about the host for users.
@@ -43,6 +44,8 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	}
 	if out.Action == Drop && out.Rule == Override {
 		hv.noteDropBySetID(decided)
+	} else if out.Action == Drop && out.Origin == OriginPublish && decided.note == "" {
+		decided.note = hv.impliedLimit()
 	}
 	out.Detail = hv.host.detailOf(decided)
 	if out.Detail != nil {
@@ -50,6 +53,25 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 		out.Detail.IsLagging = awaitsObjects || isHeld && decided.isPending
 	}
 	return out
+}
+
+// impliedLimit returns what an entry of publish must say, if only the limits that it implies keep it from having the host.
+func (hv *hostInView) impliedLimit() string {
+	for _, req := range hv.requests {
+		needed := "a wildcard needs wildcard: true"
+		if isWildcard := strings.HasPrefix(hv.host.name, "*."); !isWildcard && req.claim.IsInternalHost(hv.host.name) {
+			needed = "an internal Service needs internal: true"
+		} else if !isWildcard {
+			continue
+		}
+		for _, r := range hv.view.rules {
+			r.wildcard, r.internal = nil, nil
+			if r.action != Drop && strings.HasPrefix(r.origin, OriginPublish) && r.match(req.request, hv.host.name, req.recs) == yes {
+				return needed + " in a further entry like " + r.origin
+			}
+		}
+	}
+	return ""
 }
 
 // noteDropBySetID sets the verdict's note if the set identifier of an object limits its views.

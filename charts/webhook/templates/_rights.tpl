@@ -99,7 +99,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- range .Values.externalDNS.extraArgs -}}
 {{- if regexMatch "^--(source|namespace|ingress-class|(label|annotation|service-type)-filter|gateway-(name|namespace|label-filter|listener-sets))(=|$)" . -}}
 {{- if $required -}}
-{{- fail (printf "externalDNS.extraArgs: %q: must be set by its own value below externalDNS, so that it also applies to rules with evenWithoutAddress" .) -}}
+{{- fail (printf "externalDNS.extraArgs: %q: must be set by its own value below externalDNS, so that it also applies to objects without an address" .) -}}
 {{- end -}}
 {{- $known = false -}}
 {{- end -}}

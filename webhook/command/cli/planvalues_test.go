@@ -28,15 +28,31 @@ func TestPlanOfValuesForManifests(t *testing.T) {
 	takeover := values("webhook: {config: {names: {takeOver: [{host: shop.example.org, namespace: shop}, " +
 		"{host: admin.example.org, namespace: shop}]}}}")
 	const warning = "TAKES OVER any existing records without an owner of shop.example.org\n"
-	wantPlan(t, noStdin, append(readme, takeover), exitChanges, warning)
+	wantPlan(t, noStdin, append(readme, takeover), exitChanges, warning, "no effect now on admin.example.org")
 	wantPlan(t, noStdin, append(readme, takeover, "--diff="+readmeValues), exitUnchanged, warning)
 
 	wantPlan(t, noStdin, append(readme, values("webhook: {customIP: 203.0.113}")), exitError, "more.yaml", "customIP", absent("templates/"))
 	wantPlan(t, noStdin, append(readme, values("webhook: {publsh: []}")), exitError, "publsh")
-	wantPlan(t, noStdin, append(readme, values("webhook: {publish: [{class: a}]}")), exitError, "publish[0].class: unknown setting")
+	wantPlan(t, noStdin, append(readme, values("webhook: {publish: [{class: a}]}")), exitError, "more.yaml: publish[0].class: unknown")
+	wantPlan(t, noStdin, append(readme, values("webhook:\n  config: {}\n  config: {}")), exitError, `more.yaml: [3:3] mapping key "config"`)
+	wantPlan(t, noStdin, []string{"-f", readmeValues}, exitError, "spokedns plan --values=")
 	wantPlan(t, noStdin, append(readme, values("install: {webhook: false, zonecontroller: true}")), exitError, "must install the webhook")
 	wantPlan(t, noStdin, append(readme, "--values=missing.yaml"), exitError, "--values", "missing.yaml")
 	wantPlan(t, noStdin, append(readme, "--zone=example.org"), exitError, "--values: must not be combined")
+}
+
+func TestPlanNamesTheLimitThatPublishImplies(t *testing.T) {
+	const objects = `---
+{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, spec: {ingressClassName: public, rules: [{host: "*.a.example.org"}]}}
+---
+{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: b}, spec: {ingressClassName: other, rules: [{host: "*.b.example.org"}]}}
+---
+{apiVersion: v1, kind: Service, spec: {clusterIP: 10.96.0.6},
+  metadata: {name: c, annotations: {external-dns.kubernetes.io/internal-hostname: c.example.org}}}`
+	more := tempFile(t, "more.yaml", "webhook: {publish: [{ingressClasses: [public]}, {kinds: [service]}]}")
+	wantPlan(t, objects, []string{"--file=-", "--all", "--values=" + readmeValues + "," + more}, exitUnchanged,
+		"a wildcard needs wildcard: true in a further entry like publish[0], for ingress/default/a", "drop by publish, for ingress/default/b",
+		"an internal Service needs internal: true in a further entry like publish[1]")
 }
 
 func TestPlanOfValuesComparesWithTheInstalledRelease(t *testing.T) {

@@ -43,7 +43,7 @@ requested. With --diff, only problems that the change causes count.`
 
 // flags are the flags of plan in addition to those of the webhook.
 type flags struct {
-	Values  []string       `env:"-" sep:"none" group:"Command" placeholder:"FILE" help:"Plan for these Helm values, with the chart of this program. Later files override earlier ones."`
+	Values  []string       `env:"-" group:"Command" placeholder:"FILE" help:"Plan for these Helm values, with the chart of this program. Later files override earlier ones."`
 	File    []string       `short:"f" env:"-" group:"Command" placeholder:"PATH" help:"Plan for manifests instead of a cluster: files, folders, or - for standard input."`
 	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address that rules and filters see for objects of manifests that have none."`
 	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests, or of other values, another release or configuration file, instead of with the zones. Repeat it for both."`
@@ -138,7 +138,7 @@ func (opts *flags) simulate(
 	}
 	f, err := opts.configuration(settings)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, opts.inValues(err)
 	}
 	old, err := opts.readOld(oldPaths, settings, f)
 	if err != nil {
@@ -217,6 +217,9 @@ func (opts *flags) preview(ctx context.Context, planned *dryrun.Session, other m
 
 // readReleases sets the release of --values or --like, if there is one, and returns what the plan compares with.
 func (opts *flags) readReleases(ctx context.Context, settings *dryrun.Settings) ([]*oldPath, error) {
+	if err := opts.rejectValuesAsManifests(); err != nil {
+		return nil, err
+	}
 	if len(opts.Values) == 0 {
 		err := settings.ReadRelease(opts.Like)
 		return opts.readOldPaths(settings.Release), err

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
+
+	"github.com/spokedns/spokedns/webhook/config"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -74,16 +77,12 @@ func (d *destination) readCluster(ctx context.Context, in *commandline.Invocatio
 
 // render returns the release that some files with values result in.
 func (d *destination) render(files []render.File) *oldPath {
-	var names []string
-	for _, f := range files {
-		names = append(names, f.Name)
-	}
-	p := &oldPath{name: strings.Join(names, ", ")}
+	p := &oldPath{name: render.Names(files)}
 	if p.content, p.err = render.Manifests(files, d.Target); p.err != nil {
 		return p
 	}
 	if p.release, _ = release.Parse(p.name, p.content, d.Namespace); p.release == nil || p.release.Webhook == nil {
-		p.release, p.err = nil, errors.New("must install the webhook, because only its names can be planned")
+		p.release, p.err = nil, errors.New(p.name+": must install the webhook, because only its names can be planned")
 	}
 	return p
 }
@@ -94,15 +93,35 @@ func (opts *flags) renderValues(d *destination) (*release.Release, error) {
 	for _, name := range opts.Values {
 		content, err := manifest.ReadFile(name)
 		if err != nil {
-			return nil, fmt.Errorf("--values: %w", err)
+			return nil, fmt.Errorf("--values=%s: must be a file with Helm values: %w", name, err)
 		}
 		files = append(files, render.File{Name: name, Content: content})
 	}
 	rendered := d.render(files)
-	if rendered.err != nil {
-		return nil, fmt.Errorf("%s: %w", rendered.name, rendered.err)
+	return rendered.release, rendered.err
+}
+
+// inValues removes the positions from the mistakes in a configuration, because they are those in the file that the chart has written.
+func (opts *flags) inValues(err error) error {
+	if mistakes, isInvalid := errors.AsType[config.Mistakes](err); isInvalid && len(opts.Values) > 0 {
+		for _, m := range mistakes {
+			m.File, m.Line = strings.Join(opts.Values, ", "), 0
+		}
 	}
-	return rendered.release, nil
+	return err
+}
+
+// rejectValuesAsManifests is for users of Helm, whose flag for values is -f.
+func (opts *flags) rejectValuesAsManifests() error {
+	for _, name := range opts.File {
+		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() { // a pipe can only be read once
+			content, _ := manifest.ReadFile(name)
+			if err := commandline.RejectHelmValues(name, content); err != nil {
+				return fmt.Errorf("--file: %w", err)
+			}
+		}
+	}
+	return nil
 }
 
 // withOldValues replaces the files with values among the paths of --diff by one release.

@@ -81,7 +81,7 @@ func RejectHelmValues(name string, content []byte) error {
 	if !IsHelmValues(content) {
 		return nil
 	}
-	return fmt.Errorf("%s: these are Helm values, not a configuration of the webhook. To preview them, run:\n    spokedns plan --values=%s",
+	return fmt.Errorf("%s: these are Helm values. To preview them, run:\n    spokedns plan --values=%s",
 		name, shell.Quote(name))
 }
 

@@ -19,6 +19,7 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 
 	"github.com/spokedns/spokedns/charts"
+	"github.com/spokedns/spokedns/internal/yamltext"
 )
 
 // File is a file with Helm values.
@@ -42,11 +43,32 @@ func Manifests(files []File, to Target) ([]byte, error) {
 	values := map[string]any{"global": map[string]any{"spokednsRegistry": "registry.invalid"}}
 	for _, f := range files {
 		more, err := loader.LoadValues(bytes.NewReader(f.Content))
+		if err == nil { // Helm would ignore the first of two equal keys, so a pasted example could remove a rule
+			_, err = yamltext.Parse(f.Content)
+		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Name, err)
+			firstLine, _, _ := strings.Cut(err.Error(), "\n") // the others quote the file, which can have secrets
+			return nil, fmt.Errorf("%s: %s", f.Name, firstLine)
 		}
 		values = loader.MergeMaps(values, more)
 	}
+	manifests, err := manifestsOf(values, to)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s", Names(files), placeInTemplate.ReplaceAllString(err.Error(), ""))
+	}
+	return manifests, nil
+}
+
+// Names lists the names of some files.
+func Names(files []File) string {
+	var names []string
+	for _, f := range files {
+		names = append(names, f.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+func manifestsOf(values map[string]any, to Target) ([]byte, error) {
 	name := umbrella
 	if values["webhook"] == nil && values["externalDNS"] != nil {
 		name = "webhook"
@@ -68,7 +90,7 @@ func Manifests(files []File, to Target) ([]byte, error) {
 	}
 	rendered, err := engine.Render(chart, all)
 	if err != nil {
-		return nil, fmt.Errorf("%s", placeInTemplate.ReplaceAllString(err.Error(), ""))
+		return nil, err
 	}
 	var out bytes.Buffer
 	for _, file := range slices.Sorted(maps.Keys(rendered)) {
