@@ -21,14 +21,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/server/resolver"
 )
 
-// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Dry runs that are
-// compared must be passed together, each with its configuration, so that they get the same placeholders. The last one must be the
-// base: the state before the planned change.
+// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. For a real cluster, it
+// only assumes the addresses of sites. Dry runs that are compared must be passed together, each with its configuration, so that they get
+// the same placeholders. The last one must be the base: the state before the planned change.
 func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 	set := newPlaceholders(dryRuns, files)
 	classes := ingressClassesInRules(files)
 	for i, s := range dryRuns {
 		s.Placeholders = set
+		if s.Manifests == nil {
+			continue
+		}
 		sharesManifestsWithFirst := i > 0 && s.Manifests() == dryRuns[0].Manifests()
 		if !sharesManifestsWithFirst {
 			base := dryRuns[len(dryRuns)-1]
@@ -57,7 +60,10 @@ func newPlaceholders(dryRuns []*Settings, files []*config.File) *placeholder.Set
 		}
 	}
 	for _, s := range dryRuns {
-		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
+		if s.Manifests != nil {
+			known = append(known, s.Manifests().Addresses()...)
+		}
+		known = slices.Concat(known, externaldns.FlagValues(s.Flags, "default-targets"))
 		ranges = slices.Concat(ranges, s.targetNets())
 	}
 	return placeholder.New(known, ranges)
@@ -112,13 +118,13 @@ func needsAssumedPrefix(f *config.File, name string, unknown placeholder.Unknown
 
 // unknownTargets returns the targets whose addresses are in no manifest, by name.
 func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown {
-	if s.Manifests == nil {
+	if s.Placeholders == nil && s.Manifests == nil {
 		return nil
 	}
 	all := map[string]placeholder.Unknown{}
 	public := netip.MustParseAddr(assumedIPv4)
 	for name, target := range f.Targets {
-		if kind, object := target.Follows(); object != nil { // the target has the addresses of a Service or Gateway
+		if kind, object := target.Follows(); object != nil && s.Manifests != nil { // the target has the addresses of a Service or Gateway
 			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
 			// An object that the planned change deletes will have no address, so none is assumed.
 			if !s.Manifests().Specifies(ref) && !s.deletes(ref) {
@@ -131,7 +137,7 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 			continue
 		}
 		ref := manifest.Ref{Kind: "ConfigMap", Namespace: cmp.Or(site.Namespace, s.namespace), Name: cmp.Or(site.Name, wanip.DefaultName)}
-		if configMap := s.Manifests().Find(ref); configMap != nil && configMap.Object["data"] != nil {
+		if s.Manifests != nil && s.Manifests().Find(ref) != nil && s.Manifests().Find(ref).Object["data"] != nil {
 			continue // the manifests have the address of the site
 		}
 		unknown := placeholder.Unknown{Description: "WAN address", Assumed: allowedAddress(f, name, public)}

@@ -11,10 +11,12 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/dryrun/externaldns"
@@ -166,11 +168,34 @@ func (s *Session) start() error {
 		<-earlyStart //nolint:errcheck // external-dns was canceled, so its error adds nothing
 		return err
 	}
-	if err := <-earlyStart; err != nil {
-		return err
+	var giveUp <-chan time.Time // external-dns would wait for a minute
+	absent := s.absentSources()
+	if absent != nil {
+		giveUp = time.After(readTimeout)
+	}
+	select {
+	case err := <-earlyStart:
+		if err != nil {
+			return err
+		}
+	case <-giveUp:
+		s.cancel()
+		<-earlyStart //nolint:errcheck // as above
+		return fmt.Errorf("the cluster lacks the CRDs for these sources of external-dns: %s. Install them, or remove the sources",
+			strings.Join(absent, ", "))
 	}
 	s.AwaitSites(s.ctx)
 	return s.UpdateExternalDNS() // it keeps an external-dns that already runs with the right flags
+}
+
+// absentSources returns the configured sources whose objects the API server does not serve.
+func (s *Session) absentSources() (sources []string) {
+	for _, kind := range s.Watcher().Status() {
+		if source := claim.Source(kind.Kind); kind.State == watch.Absent && slices.Contains(s.Configuration().Filters.Sources, source) {
+			sources = append(sources, source)
+		}
+	}
+	return slices.Compact(sources)
 }
 
 // Stop ends the dry run.

@@ -5,16 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/status/report"
-
-	"github.com/spokedns/spokedns/webhook/dryrun/preview"
-	"github.com/spokedns/spokedns/webhook/status"
-	"github.com/spokedns/spokedns/webhook/view/takeover"
-
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
+	"github.com/spokedns/spokedns/webhook/status/report"
+	"github.com/spokedns/spokedns/webhook/view/takeover"
 )
 
 // Unowned returns the existing records that external-dns must own to update the requested names, with the labels for their ownership
@@ -37,7 +36,11 @@ func (s *Session) takeovers(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		for _, n := range v.Names {
 			entry, isListed := s.rules.Takeovers()[n.Host]
-			if !isListed || n.State != status.Published || !entry.IsFor(n.Object) {
+			isItsObject := func(label string) bool {
+				object, _ := claim.ParseRef(label)
+				return entry.IsFor(object) && !slices.Contains(n.Dropped, label) && !slices.Contains(n.Denied, label)
+			}
+			if !isListed || n.State != status.Published || !isItsObject(n.Object) && !slices.ContainsFunc(n.Claims, isItsObject) {
 				continue
 			}
 			delete(idle, n.Host)

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -22,13 +23,22 @@ type Takeover struct {
 // maxTakeovers keeps the memory of the used entries small enough for a Lease.
 const maxTakeovers = 1000
 
-// IsFor reports whether the entry applies to the object in a resource label.
-func (t Takeover) IsFor(object string) bool {
-	ref, _ := claim.ParseRef(object)
+// IsFor reports whether the entry applies to an object, or to the configuration.
+func (t Takeover) IsFor(object claim.Ref) bool {
 	if t.Namespace == "" {
-		return ref == configurationRef()
+		return object == configurationRef()
 	}
-	return ref.Namespace == t.Namespace
+	return object.Namespace == t.Namespace
+}
+
+// AllowsTakeover reports whether Names.TakeOver lists a host for one of the objects for which a decision publishes it.
+func (p *Policy) AllowsTakeover(d *Decision) bool {
+	t, isListed := p.takeovers[d.Host]
+	return isListed && slices.ContainsFunc(d.Claims, func(c *claim.Claim) bool {
+		isRefused := func(r Refusal) bool { return r.Claim.Ref == c.Ref }
+		isLeftOut := d.Detail != nil && (slices.Contains(d.Detail.Dropped, c.Ref) || slices.ContainsFunc(d.Detail.Refused, isRefused))
+		return t.IsFor(c.Ref) && !isLeftOut
+	})
 }
 
 // canonical returns the entry with its host in the form of records.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -22,7 +23,7 @@ func TestATakeoverNamesOneHostAndOneNamespace(t *testing.T) {
 		switch {
 		case want != "" && (err == nil || !strings.Contains(err.Error(), want)), want == "" && err != nil:
 			t.Errorf("%v: got %v, want %q", entries, err, want)
-		case want == "" && !p.Takeovers()["xn--bcher-kva.example.org"].IsFor("ingress/a/b"):
+		case want == "" && !p.Takeovers()["xn--bcher-kva.example.org"].IsFor(claim.Ref{Kind: "ingress", Namespace: "a", Name: "b"}):
 			t.Errorf("got %v", p.Takeovers())
 		}
 	}
@@ -30,7 +31,8 @@ func TestATakeoverNamesOneHostAndOneNamespace(t *testing.T) {
 
 func TestAnEntryWithoutANamespaceIsOnlyForTheConfiguration(t *testing.T) {
 	for object, want := range map[string]bool{"config/hosts": true, "": false, "node/one": false, "ingress/shop/front": false} {
-		if got := (policy.Takeover{Host: "a.example.org"}).IsFor(object); got != want {
+		ref, _ := claim.ParseRef(object)
+		if got := (policy.Takeover{Host: "a.example.org"}).IsFor(ref); got != want {
 			t.Errorf("%q: got %t", object, got)
 		}
 	}

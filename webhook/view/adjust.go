@@ -123,7 +123,6 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	known := input.Facts
 	a.facts.addZones(&known, snapshot)
 	a.edits.accept(ctx, known)
-	a.takenOver.update(ctx, &a.adjustSettings, snapshot)
 	in.add(a.rules.ListedEndpoints(known.Covers))
 	in.expect(a.confirm(ctx, backlog, in, known))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)

@@ -138,11 +138,11 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	a.refused = append(a.refused, refused...)
 
 	var reclaimed, taken []*endpoint.Endpoint
+	kept := keptUnchanged(decided.Decisions, refused)
 	if len(a.rules.Takeovers()) > 0 {
-		taken = a.takeOver(out, keptUnchanged(decided.Decisions, refused))
+		taken = a.takeOver(out, decided.Decisions, kept)
 	}
 	if a.comparesRecords {
-		kept := keptUnchanged(decided.Decisions, refused)
 		var differences []difference
 		differences, reclaimed = a.comparer.findDifferences(out, kept)
 		isSolved := func(d difference) bool { return a.takingOver[hostKey{d.view.Name, d.existing.DNSName}] }
@@ -165,6 +165,7 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 // conclude logs the result of all parts, and returns the names that their existing records keep from being as requested.
 func (a *adjusting) conclude(ctx context.Context) (obstructed []requestedName) {
 	a.decisionLog.logRefusals(ctx, a.log, a.metrics, a.refused)
+	a.noteUsedTakeovers(ctx)
 	for i := range a.refused {
 		r := &a.refused[i]
 		obstructed = append(obstructed, requestedName{hostKey{r.view.Name, r.key.Name}, r.object})

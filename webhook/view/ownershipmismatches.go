@@ -137,7 +137,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 	}
 
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
-	d.needsPrefix = lacksOwner && slices.Contains(v.Zones, e.DNSName) && apex.CannotOwn(c.registry, e.DNSName, v.Zones)
+	d.needsPrefix = lacksOwner && c.needsPrefix(v, e.DNSName)
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
@@ -163,6 +163,11 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 	d.existing = &endpoint.Endpoint{}
 	zones.Fill(d.existing, foreign, e.SetIdentifier)
 	return d, true
+}
+
+// needsPrefix reports whether the ownership record of a name would be outside the zones.
+func (c *comparer) needsPrefix(v *zones.View, name string) bool {
+	return slices.Contains(v.Zones, name) && apex.CannotOwn(c.registry, name, v.Zones)
 }
 
 // lacksOwner reports whether a record needs an ownership record, and has none.

@@ -21,7 +21,7 @@ func (p *Provider) StoredState() []stored.Part {
 		stored.Of("edits", p.storedEdits, p.restoreEdits, stored.Standby, stored.Diagnosis),
 		stored.Of("yielded", p.yields.Stored, p.yields.Restore, stored.Plan, stored.Diagnosis),
 		stored.Of("proxied", p.proxied.toStore, p.proxied.restore, stored.Plan, stored.Diagnosis),
-		stored.Of("takenOver", p.takenOver.get, p.takenOver.restore, stored.Plan),
+		stored.Of("takenOver", p.takenOver.get, p.takenOver.set, stored.Plan),
 		stored.Of("silentClusters", p.monitors.Silences, p.monitors.Restore),
 		stored.Of("restore", p.sinceInstallation, p.resumeInstallation, stored.Standby, stored.Plan),
 	)

@@ -46,9 +46,13 @@ func TestTakeoverByConfiguration(t *testing.T) {
 		drops, dryRun       bool
 		want, afterDeletion string
 	}{
-		"an address":             {existing: manual, namespace: "shop", want: moved},
-		"the same address":       {existing: moved, namespace: "shop", want: moved},
-		"a CNAME":                {existing: "CNAME=old.example.net", namespace: "shop", want: moved},
+		"an address":       {existing: manual, namespace: "shop", want: moved},
+		"the same address": {existing: moved, namespace: "shop", want: moved},
+		"a CNAME":          {existing: "CNAME=old.example.net", namespace: "shop", want: moved},
+		"another owner of another type": {
+			existing: manual + " AAAA=2001:db8::7", namespace: "shop", ownershipAt: "aaaa-shop",
+			want: manual + " AAAA=2001:db8::7", afterDeletion: manual + " AAAA=2001:db8::7",
+		},
 		"both families":          {existing: manual + " AAAA=2001:db8::7", namespace: "shop", want: moved},
 		"another namespace":      {existing: manual, namespace: "blog", want: manual, afterDeletion: manual},
 		"only the configuration": {existing: manual, want: manual, afterDeletion: manual},
@@ -80,7 +84,7 @@ func TestTakeoverByConfiguration(t *testing.T) {
 			dns.configure(t, s)
 			dns.setObjects([]object{shopOf("shop", "A", "203.0.113.1")})
 			dns.synchronizeFor(t, 5*time.Second, time.Second)
-			if got := dns.shopRecords(t); got != c.want || c.want != manual && strings.Contains(dns.rig.log.String(), "WARN") {
+			if got := dns.shopRecords(t); got != c.want || strings.HasPrefix(c.want, moved) && strings.Contains(dns.rig.log.String(), "WARN") {
 				t.Fatalf("got %q, want %q, and no warning\n%s", got, c.want, dns.rig.log)
 			}
 			dns.setObjects(nil)

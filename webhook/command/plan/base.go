@@ -35,6 +35,8 @@ type oldPath struct {
 	content []byte
 	err     error
 	release *release.Release // the release in the file; only parsed if --like names a release, too
+
+	isInstalled bool // it is no path, but the release in the cluster
 }
 
 // read returns the manifests at the path.
@@ -114,13 +116,16 @@ func (opts *flags) readOldPaths(current *release.Release) (paths []*oldPath) {
 
 // String names the base in messages.
 func (b *base) String() string {
+	if b.configPath != nil && b.configPath.isInstalled {
+		return b.configPath.name
+	}
 	var names []string
 	for _, p := range []*oldPath{b.manifests, b.configPath} {
 		if p != nil {
 			names = append(names, p.name)
 		}
 	}
-	return "the former state (" + strings.Join(slices.Compact(names), ", ") + ")"
+	return "--diff=" + strings.Join(slices.Compact(names), " --diff=")
 }
 
 // takesAsManifests reports whether a path has manifests, or is an empty file while the base already has a configuration.
@@ -152,7 +157,7 @@ func (opts *flags) readOld(paths []*oldPath, settings *dryrun.Settings, f *confi
 	b.settings = *settings
 	b.file = f
 	if err := b.readConfiguration(); err != nil {
-		return nil, fmt.Errorf("--diff=%s: %w", b.configPath.name, err)
+		return nil, fmt.Errorf("%s: %w", b, err)
 	}
 	if b.manifests == nil {
 		return b, nil

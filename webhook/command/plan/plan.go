@@ -151,8 +151,12 @@ func (opts *flags) simulate(
 	if err := settings.UseFlagsOf(ctx, opts.Like); err != nil {
 		return nil, nil, err
 	}
+	if len(opts.Values) > 0 && old.hasValidConfiguration() && old.file.DryRun && !f.DryRun {
+		old.file = nil
+		settings.Notes = append(settings.Notes, "the former release is a dry run, so all names are planned as new")
+	}
 	old.complete(ctx, opts.Like, settings)
-	if settings.Manifests != nil {
+	if settings.Manifests != nil || len(opts.Values) > 0 && settings.EmptyZones { // only the pod may know the address of its site
 		dryrun.AssumeAddresses([]*dryrun.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
 

@@ -42,7 +42,8 @@ func (opts *flags) destinationOf(ctx context.Context, in *commandline.Invocation
 		return d, nil
 	}
 	if err := d.readCluster(ctx, in, namespace); err != nil {
-		return nil, fmt.Errorf("--values: the installed release cannot be read: %w. To plan without a cluster, add --file with manifests", err)
+		return nil, fmt.Errorf("--values: the installed release cannot be read: %w. Select it with --context and --namespace, "+
+			"or plan without a cluster by adding --file with manifests", err)
 	}
 	return d, nil
 }
@@ -69,8 +70,8 @@ func (d *destination) readCluster(ctx context.Context, in *commandline.Invocatio
 	if err != nil || found.Name == "" {
 		return err
 	}
-	d.Release, d.Namespace = found.Name, found.Namespace
-	d.installed = &oldPath{name: "release " + found.Name + " in namespace " + found.Namespace, content: found.Manifests}
+	d.Release, d.Namespace, d.Deployment = found.Name, found.Namespace, found.Deployment
+	d.installed = &oldPath{name: "release " + found.Name + " in namespace " + found.Namespace, content: found.Manifests, isInstalled: true}
 	d.installed.release, err = release.Parse(d.installed.name, found.Manifests, found.Namespace)
 	return err
 }

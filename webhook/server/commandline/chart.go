@@ -67,13 +67,25 @@ func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
 	return f, err
 }
 
+// ChartOf returns the chart that the top-level keys of a file are meant for, or "" if they are no Helm values.
+func ChartOf(keys map[string]any) string {
+	has := func(key string) bool { return keys[key] != nil }
+	switch {
+	case has("views"), has("kind"): // a configuration or a manifest
+		return ""
+	case has("webhook"), has("install"):
+		return "spokedns"
+	case has("config"), has("zones"), has("customIP"), has("publish"):
+		return "webhook"
+	}
+	return ""
+}
+
 // IsHelmValues reports whether a file has the values of a chart.
 func IsHelmValues(content []byte) bool {
-	var top struct{ Views, Kind, Config, Webhook any }
+	var keys map[string]any
 	const maxSize = 1 << 20 // Helm stores the values in a Secret
-	isYAML := len(content) <= maxSize && yaml.Unmarshal(content, &top) == nil
-	isConfigOrManifest := top.Views != nil || top.Kind != nil
-	return isYAML && !isConfigOrManifest && (top.Config != nil || top.Webhook != nil)
+	return len(content) <= maxSize && yaml.Unmarshal(content, &keys) == nil && ChartOf(keys) != ""
 }
 
 // RejectHelmValues returns an error if a file has the values of a chart.

@@ -17,6 +17,7 @@ import (
 type Installed struct {
 	Name, Namespace string // both are "" if there is none
 	Manifests       []byte // the webhook's Deployment and ConfigMaps
+	Deployment      *unstructured.Unstructured
 }
 
 // FindInstalled returns the only release with the webhook. It searches like Find, but the release need not have a running pod.
@@ -48,6 +49,7 @@ func FindInstalled(ctx context.Context, api *listwatch.Client, namespace, ofCont
 		return found, err
 	}
 	deployments[0]["apiVersion"], deployments[0]["kind"] = "apps/v1", "Deployment" // the items of a list lack both
+	found.Deployment = &unstructured.Unstructured{Object: deployments[0]}
 	for _, c := range configMaps {
 		c["apiVersion"], c["kind"] = "v1", "ConfigMap"
 	}

@@ -3,6 +3,7 @@ package render
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -10,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"helm.sh/helm/v4/pkg/chart/common"
 	commonutil "helm.sh/helm/v4/pkg/chart/common/util"
@@ -20,6 +23,7 @@ import (
 
 	"github.com/spokedns/spokedns/charts"
 	"github.com/spokedns/spokedns/internal/yamltext"
+	"github.com/spokedns/spokedns/webhook/server/commandline"
 )
 
 // File is a file with Helm values.
@@ -32,6 +36,8 @@ type File struct {
 type Target struct {
 	Release, Namespace string
 	APIs               []string // in addition to those of every cluster, such as gateway.networking.k8s.io/v1/HTTPRoute
+	// Deployment is that of the installed webhook, or nil. In an upgrade, the chart keeps some of its settings.
+	Deployment *unstructured.Unstructured
 }
 
 const umbrella = "spokedns"
@@ -69,10 +75,7 @@ func Names(files []File) string {
 }
 
 func manifestsOf(values map[string]any, to Target) ([]byte, error) {
-	name := umbrella
-	if values["webhook"] == nil && values["externalDNS"] != nil {
-		name = "webhook"
-	}
+	name := cmp.Or(commandline.ChartOf(values), umbrella)
 	chart, err := loader.LoadFiles(filesOf(name))
 	if err != nil {
 		return nil, err
@@ -83,12 +86,12 @@ func manifestsOf(values map[string]any, to Target) ([]byte, error) {
 
 	capabilities := common.DefaultCapabilities.Copy()
 	capabilities.APIVersions = slices.Concat(capabilities.APIVersions, to.APIs)
-	options := common.ReleaseOptions{Name: to.Release, Namespace: to.Namespace, Revision: 1, IsInstall: true}
+	options := common.ReleaseOptions{Name: to.Release, Namespace: to.Namespace, IsInstall: to.Deployment == nil, IsUpgrade: to.Deployment != nil}
 	all, err := commonutil.ToRenderValues(chart, values, options, capabilities)
 	if err != nil {
 		return nil, err
 	}
-	rendered, err := engine.Render(chart, all)
+	rendered, err := engine.RenderWithClientProvider(chart, all, cluster{object: to.Deployment})
 	if err != nil {
 		return nil, err
 	}
