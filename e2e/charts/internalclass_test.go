@@ -1,6 +1,7 @@
 package charts_test
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -53,7 +54,7 @@ func TestNoPagePublishesTheInternalClass(t *testing.T) {
 func checkInternalClass(t *testing.T, name, values string, got views) {
 	t.Helper()
 	type shortForm struct {
-		CustomIP string
+		CustomIP any // a text, or a list
 		Backend  map[string]any
 	}
 	var given struct {
@@ -67,7 +68,7 @@ func checkInternalClass(t *testing.T, name, values string, got views) {
 		given.Webhook = &given.shortForm
 	}
 	_, isOwnServer := given.Webhook.Backend["coredns"]
-	_, notAnAddress := netip.ParseAddr(given.Webhook.CustomIP)
+	_, notAnAddress := netip.ParseAddr(fmt.Sprint(given.Webhook.CustomIP))
 	for view, names := range got {
 		answer := names[ofInternalClass]
 		isInternal := view == "internal" || view == "default" && isOwnServer
