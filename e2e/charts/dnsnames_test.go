@@ -18,6 +18,7 @@ type teams struct {
 	*testing.T
 	stack   *stack.Stack
 	api     *stack.APIServer
+	bind    *stack.Named
 	config  stack.WebhookConfig
 	webhook *stack.Webhook
 	dns     *stack.ExternalDNS
@@ -73,13 +74,75 @@ func TestATeamReadsItsOwnDNSNames(t *testing.T) {
 	c.prints(admin, "get dnsnames -A", "No resources found")
 }
 
+func TestAPipelineWaitsForTheAnswerOfItsPresentObject(t *testing.T) {
+	c := startTeams(t)
+	c.must(c.api.ApplyCRDs(t.Context(), filepath.Join(chartDir(t, "webhook"), "crds")))
+	shop := c.addTeam("shop", "10.1.0.10", "www")
+	c.run("server "+strings.Replace(c.bind.Addr, ":", " ", 1)+"\nadd dev.example.org 300 NS ns.example.net.\nsend\n",
+		"nsupdate", "-y", c.bind.Key.Algorithm+":"+c.bind.Key.Name+":"+c.bind.Key.Secret)
+	c.startPod()
+	// check compares explain, kubectl wait and a DNS query. An empty address means that the name must not count as published.
+	check := func(name, host, address, words string) {
+		t.Helper()
+		wait, server := map[bool]string{true: "2m", false: "8s"}[address != ""], strings.Split(c.bind.Addr, ":")
+		for _, subject := range []string{"ingress/" + name, host} {
+			explain := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "explain", subject, "-n=shop", "--wait="+wait, "--kubeconfig="+shop)
+			if out, err := explain.CombinedOutput(); (err == nil) != (address != "") || !strings.Contains(string(out), words) {
+				t.Errorf("explain %s: got %v, want %q in:\n%s", subject, err, words, out)
+			}
+			wait = "1s"
+		}
+		for _, selector := range []string{"spec.host=" + host, "spec.object=ingress/" + name + ",status.former!=true"} {
+			out := c.kubectl(shop, "--namespace=shop wait dnsnames --for=condition=Ready --timeout=1s --field-selector="+selector)
+			if strings.Contains(out, "condition met") != (address != "") || strings.Contains(out, "timed out") == (address != "") {
+				t.Errorf("kubectl wait for %s: %s", selector, out)
+			}
+		}
+		if got := strings.TrimSpace(c.run("", "dig", "-r", "+short", "@"+server[0], "-p", server[1], host)); address != "" && got != address {
+			t.Errorf("%s: DNS answers %q, want %s", host, got, address)
+		} else if address == "" && strings.Contains(got, "10.1.0.12") {
+			t.Errorf("%s: DNS answers %s", host, got)
+		}
+	}
+	check("www", "www.example.org", "10.1.0.10", "www.example.org: published in view public")
+	c.addIngress("shop", "www", "www", "10.1.0.11")
+	check("www", "www.example.org", "10.1.0.11", "A 10.1.0.11")
+	c.addIngress("shop", "app", "app.dev", "10.1.0.12")
+	c.prints(shop, "--namespace=shop get dnsnames", "unresolvable")
+	check("app", "app.dev.example.org", "", "the NS records of dev.example.org hide it")
+
+	c.dns.Stop()
+	c.webhook.Stop()
+	c.addIngress("shop", "www", "www", "10.1.0.12")
+	out, err := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "explain", "ingress/shop/www", "--wait=1s", "--kubeconfig="+shop).
+		CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "has not reported on the present version") {
+		t.Errorf("without a webhook: got %v:\n%s", err, out)
+	}
+
+	// Velero restores objects without their status.
+	c.must(c.api.ApplyYAML(t.Context(),
+		"{apiVersion: dns.spokedns.io/v1alpha1, kind: DNSName, metadata: {name: restored, namespace: shop}, spec: {object: ingress/www}}"))
+}
+
+func (c *teams) run(input, program string, args ...string) string {
+	c.Helper()
+	cmd := exec.CommandContext(c.Context(), program, args...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		c.Fatalf("%s: %v: %s", program, err, out)
+	}
+	return string(out)
+}
+
 func startTeams(t *testing.T) *teams {
 	t.Helper()
 	c := &teams{T: t, stack: stack.ForTest(t)}
 	var err error
 	c.api, err = c.stack.APIServer(t.Context(), stack.APIServerConfig{})
 	c.must(err)
-	bind, err := c.stack.Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
+	c.bind, err = c.stack.Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	c.must(err)
 	manager, err := stack.Tool("kube-controller-manager")
 	c.must(err)
@@ -94,7 +157,7 @@ func startTeams(t *testing.T) *teams {
 		Env: []string{"POD_NAMESPACE=" + namespace, "STATE_LEASE=edge-webhook"},
 		ConfigYAML: "kubernetes: {kinds: [ingress]}\nexternalDNS: {txtOwnerID: teams, txtPrefix: '_owner-%{record_type}.'}\n" +
 			"views: [{name: public, zones: [example.org], addresses: private, rules: [{action: keep}], backend: {" +
-			stack.RFC2136Backend(bind.Key, bind.Addr) + "}}]",
+			stack.RFC2136Backend(c.bind.Key, c.bind.Addr) + "}}]",
 	}
 	c.config.Kubeconfig, err = c.api.AccountConfig(t.Context(), namespace, "edge-webhook")
 	c.must(err)

@@ -3,7 +3,10 @@ package page_test
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -19,13 +22,19 @@ func phone() screen { return screen{width: 390} }
 // startDemo runs the demo with manifests, and returns the URL of its page.
 func startDemo(t *testing.T, manifests string) string {
 	t.Helper()
+	return startDemoIn(t, t.TempDir(), stack.TempFile(t, "objects.yaml", []byte(manifests)))
+}
+
+// startDemoIn is startDemo with a folder for the rules, and a file with manifests.
+func startDemoIn(t *testing.T, folder, file string) string {
+	t.Helper()
 	port, err := stack.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
 	address := fmt.Sprint("127.0.0.1:", port)
-	demo := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "demo", "--folder="+t.TempDir(), "--answer=127.0.0.1:0",
-		"--pages="+address, "--file="+stack.TempFile(t, "objects.yaml", []byte(manifests)))
+	demo := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "demo", "--folder="+folder, "--answer=127.0.0.1:0",
+		"--pages="+address, "--file="+file)
 	url := "http://" + address + "/"
 	if _, err := stack.ForTest(t).Start(t.Context(), "demo", stack.AnswersOK(http.DefaultClient, url), demo); err != nil {
 		t.Fatal(err)
@@ -76,6 +85,67 @@ func TestThePageAndTheListShowTheSameMistakes(t *testing.T) {
 	}
 	b.open(t, url+"?namespace=a", desktop()).reloadUntil("shop.exmaple.org", "service/a/mqtt", "1 to 6 of 6")
 	b.open(t, url+"?q=büch", desktop()).reloadUntil("bücher.example.org", "1 to 1 of 1")
+}
+
+func TestTheDemoTellsTheTruthAndCanDoWhatItAdvises(t *testing.T) {
+	public := func(namespace, name, host string) string {
+		return strings.Replace(ingress(namespace, name, host, ""), "internal", "public", 1)
+	}
+	objects := ingress("a", "admin", "admin.example.org", "") + public("a", "pay", "pay.example.com") +
+		ingress("b", "copy", "admin.example.org", "external-dns.kubernetes.io/target: 10.0.0.2") + `---
+{apiVersion: v1, kind: Service, metadata: {namespace: a, name: mqtt, annotations: {external-dns.kubernetes.io/host: mqtt.example.org}},
+ spec: {type: LoadBalancer, ports: [{port: 8883}]}}
+`
+	for i := range 30 {
+		objects += public("shop", fmt.Sprint("n", i), fmt.Sprintf("n%d.example.org", i))
+	}
+	folder := t.TempDir()
+	url, b := startDemoIn(t, folder, stack.TempFile(t, "objects.yaml", []byte(objects))), startBrowser(t)
+	p := b.open(t, url, phone())
+	p.reloadUntil("public: 30 published", "1 in no zone", "meant as mqtt.example.org")
+	p.clickAndAwait("header a", "1 to 2 of 2")
+	p.do(chromedp.SendKeys("[name=q]", "203.0.113.10"))
+	p.clickAndAwait("form button", "1 to 30 of 30")
+	list, err := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "list", "--problems", "--url="+url).CombinedOutput()
+	if err != nil || !strings.Contains(string(list), "In no zone, which may be intended: pay.example.com") {
+		t.Errorf("got %v:\n%s", err, list)
+	}
+	if text := b.open(t, url+"name/admin.example.org", phone()).text(); strings.Count(text, "Choose another host") != 1 {
+		t.Errorf("want the refusal once:\n%s", text)
+	}
+	name := b.open(t, url+"name/n1.example.org", phone())
+	if text := name.text(); !regexp.MustCompile(`127\.0\.0\.1:\d+ A 203\.0\.113\.10`).MatchString(text) {
+		t.Errorf("want the response of the demo's server:\n%s", text)
+	}
+
+	save := func(rules string) {
+		if err := os.WriteFile(filepath.Join(folder, "rules.yaml"), []byte(rules), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	save("views: [{nme: public, ttl: soon}]")
+	name.reloadUntil("still uses its previous configuration")
+	save(`views:
+  - {name: public, zones: [example.org], backend: {memory: {}}, rules: [{match: {ingressClasses: [pubilc]}, action: keep}, {action: drop}]}
+  - {name: internal, zones: [example.org], backend: {memory: {}}}`)
+	p = b.open(t, url, phone())
+	p.reloadUntil("public: 30 published", "still answered", "spokedns confirm")
+	if out, err := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "confirm", "--yes", "--url="+url).CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
+	p.reloadUntil("public: 0 published")
+}
+
+func TestAPhoneWithLargeTextScrollsNoPageSideways(t *testing.T) {
+	b, url := startBrowser(t), serveNames(t, names.Site(sampleTime()))
+	for _, path := range []string{"", "zones", "name/" + names.Host} {
+		p := b.open(t, url+path, phone())
+		get[string](p, `document.documentElement.style.fontSize = "200%"`)
+		const scrolling = `[...document.querySelectorAll("html, section, .views")].filter(e => e.scrollWidth > e.clientWidth + 1).length`
+		if n := get[int](p, scrolling); n > 0 {
+			t.Errorf("/%s: %d parts scroll sideways: %q", path, n, get[[]string](p, overflowing))
+		}
+	}
 }
 
 func TestASearchOnAPhoneShowsItsResult(t *testing.T) {

@@ -190,6 +190,12 @@ type Answer struct {
 	Err    error   // why RRsets is empty or incomplete
 }
 
+// AliasFollower is implemented by backends whose zones do not show whether a CNAME leads to an answer.
+type AliasFollower interface {
+	// Follows returns false only if clients are known to get no address for a CNAME with this target. It makes no request.
+	Follows(target string) bool
+}
+
 // Audience is implemented by backends whose service has both public and private zones.
 type Audience interface {
 	// IsPublic reports whether a zone was public when it was last listed. It makes no request.

@@ -53,6 +53,14 @@ type Section struct {
 	Settings Settings
 }
 
+// Title returns the DNS service in the words of the user, for messages.
+func (s Section) Title() string {
+	if named, ok := s.Settings.(interface{ Title() string }); ok {
+		return named.Title()
+	}
+	return s.Kind
+}
+
 // Equal reports whether both have the same kind and the same settings.
 func (s Section) Equal(o Section) bool {
 	return s.Kind == o.Kind && reflect.DeepEqual(s.Settings, o.Settings)

@@ -104,6 +104,7 @@ func (s *Session) addViews(p *preview.Plan, names map[string][]status.Name, zone
 			Name:    v.Name,
 			Zones:   s.ZoneCopy(i).Names(),
 			Backend: v.Backend.Kind,
+			Service: v.Backend.Title(),
 			Empty:   s.settings.EmptyZones && s.settings.Earlier == nil,
 			Public:  v.IsForPublicClients(),
 			Names:   changed,
@@ -118,7 +119,9 @@ func (s *Session) addWarnings(p *preview.Plan) {
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups(), s.takeovers(p))
 	f := s.Configuration()
-	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(s.Watcher().Snapshot())) {
+	asGiven := *f
+	asGiven.Targets = s.given.Targets // an assumed address is a fixed one, without a check
+	for _, warning := range slices.Concat(asGiven.Doubts(), f.Policy().UnusedTargets(s.Watcher().Snapshot())) {
 		p.Warnings = append(p.Warnings, warning.Error())
 	}
 	s.WarnOfPrivateAddresses(p)

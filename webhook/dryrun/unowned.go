@@ -10,7 +10,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view/takeover"
@@ -40,7 +39,7 @@ func (s *Session) takeovers(p *preview.Plan) (warnings []string) {
 				object, _ := claim.ParseRef(label)
 				return entry.IsFor(object) && !slices.Contains(n.Dropped, label) && !slices.Contains(n.Denied, label)
 			}
-			if !isListed || n.State != status.Published || !isItsObject(n.Object) && !slices.ContainsFunc(n.Claims, isItsObject) {
+			if !isListed || !n.State.IsWritten() || !isItsObject(n.Object) && !slices.ContainsFunc(n.Claims, isItsObject) {
 				continue
 			}
 			delete(idle, n.Host)

@@ -36,9 +36,17 @@ func (e Explanation) answer() answer {
 		}
 		if first := same[0]; state != status.Published && state != status.Dropped {
 			same = slices.DeleteFunc(same, func(n status.Name) bool { return n.Why != first.Why })
-			return problemOf(&first, inViews(same))
+			a := problemOf(&first, inViews(same))
+			if _, advice := CutAdvice(first.Why); e.FromDNSNames && advice == "" && len(e.Problems) > 0 { // a team cannot run the commands
+				a.toDo = "Correct your object, or send this to your platform team"
+			}
+			return a
 		}
-		parts = append(parts, state.Text()+inViews(same))
+		part := state.Text() + inViews(same)
+		if i := slices.IndexFunc(same, func(n status.Name) bool { return n.Wildcard != nil }); i >= 0 {
+			part += ", but " + same[i].Wildcard.String()
+		}
+		parts = append(parts, part)
 	}
 	a := answer{state: strings.Join(parts, "; ")}
 	switch {

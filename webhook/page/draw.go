@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/problem"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 //go:embed all.html
@@ -42,6 +43,7 @@ type All struct {
 // NewAll returns the page that the parameters of a URL select.
 func NewAll(s Source, parameters url.Values, now time.Time) All {
 	q, err := parseQuery(parameters, rowStates())
+	q.Anywhere = true
 	all := All{Now: now, Health: s.Health(), Zones: s.Zones(), Owners: s.Owners(q), Query: q, RowPage: status.PageOf(s.Rows(), q)}
 	if err != nil {
 		all.Ignored = strings.Split(err.Error(), "\n")
@@ -57,8 +59,9 @@ type One struct {
 	Now     time.Time
 	Version string
 	Explanation
-	Cluster string // see view.Health
-	Problem string // why the name cannot be explained; empty if it can
+	Cluster   string // see view.Health
+	Problem   string // why the name cannot be explained; empty if it can
+	IsOutside bool   // the Problem is no fault of the webhook, and another installation may have the name
 
 	From status.Query // that of the list from which the user has come
 }
@@ -67,12 +70,16 @@ type One struct {
 func (o One) Render(w io.Writer) error { return render(w, oneHTML, o.Now, o) }
 
 func renderZones(w io.Writer, s Source) error {
-	var text strings.Builder
-	if err := s.WriteZones(&text); err != nil {
-		return err
-	}
 	all := All{Now: time.Now(), Health: s.Health()}
-	return render(w, zonesHTML, all.Now, struct{ Mood, Cluster, Text string }{all.Mood(), all.Health.Cluster, text.String()})
+	return render(w, zonesHTML, all.Now, struct {
+		Mood, Cluster string
+		zones.Table
+	}{all.Mood(), all.Health.Cluster, s.ZoneTable()})
+}
+
+// breakAtColons returns values of records that browsers only break between the groups of an IPv6 address.
+func breakAtColons(values string) template.HTML {
+	return template.HTML(strings.ReplaceAll(template.HTMLEscapeString(values), ":", ":<wbr>")) // escaped here
 }
 
 // breakAtDots returns a host name that browsers break only after its dots, unless a label is too long for a phone.
@@ -93,7 +100,8 @@ func render(w io.Writer, source string, now time.Time, page any) error {
 		"brief": Brief, "doing": describeCall, "word": status.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines, "unicode": idn.Unicode, "link": withQuery,
 		"showsSituation": showsSituation, "isFailing": All.isFailing, "hasOwnReason": All.hasOwnReason, "noteMark": All.noteMark,
-		"warnings": Explanation.warnings, "hints": Explanation.hints,
+		"warnings": Explanation.warnings, "hints": Explanation.hints, "why": Explanation.why, "caveats": Explanation.caveats,
+		"values": breakAtColons, "lines": strings.Lines, "isStillAnswered": isStillAnswered,
 	})
 	if err != nil {
 		return err
@@ -111,7 +119,7 @@ const (
 // mark returns the color of a state.
 func mark(s status.State) string {
 	switch s {
-	case status.Failed, status.Refused:
+	case status.Failed, status.Refused, status.Unresolvable:
 		return bad
 	case status.Held, status.LeftAlone, status.Waiting, status.Leaving, status.WithProblem:
 		return warning
@@ -119,6 +127,11 @@ func mark(s status.State) string {
 		return good
 	}
 	return ""
+}
+
+// isStillAnswered reports whether clients get the former records of a name whose state sounds like an outage.
+func isStillAnswered(v status.RowView) bool {
+	return len(v.Records) > 0 && slices.Contains([]status.State{status.Failed, status.Refused, status.Held, status.Leaving}, v.State)
 }
 
 // rowMark returns the color of a row.
@@ -194,7 +207,11 @@ func (a All) Link(key, value string) string {
 // JSON returns the URL of the matching rows of all pages.
 func (a All) JSON() string {
 	a.Query.After, a.Query.Limit = "", 0
-	return withQuery("rows", a.Query)
+	link := withQuery("rows", a.Query)
+	if a.Query.Text != "" {
+		link += "&anywhere=true"
+	}
+	return link
 }
 
 // Mood returns the color of the worst view or object.
@@ -204,9 +221,9 @@ func (o One) Mood() string {
 		marks = append(marks, mark(o.Views[i].State))
 	}
 	switch {
-	case o.Problem != "" || slices.Contains(marks, bad):
+	case o.Problem != "" && !o.IsOutside || slices.Contains(marks, bad):
 		return bad
-	case len(o.Problems) > 0 || slices.Contains(marks, warning):
+	case o.IsOutside || len(o.Problems)+len(o.caveats()) > 0 || slices.Contains(marks, warning):
 		return warning
 	}
 	return good

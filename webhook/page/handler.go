@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
 const (
@@ -77,7 +78,7 @@ func Handler(source func() Source, version string) http.Handler {
 		var err error
 		if one.Explanation, err = explain(r, s); err != nil {
 			status = statusOf(err)
-			one.Problem = err.Error()
+			one.Problem, one.IsOutside = err.Error(), status == http.StatusNotFound
 		}
 		look.Serve(w, status, func(b *bytes.Buffer) error { return one.Render(b) })
 	})
@@ -105,7 +106,7 @@ func Handler(source func() Source, version string) http.Handler {
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		_ = s.WriteZones(w) // fails only if the client has disconnected
+		_ = s.ZoneTable().Write(w) // fails only if the client has disconnected
 	})
 	return mux
 }
@@ -175,7 +176,7 @@ func errOutsideZones(s Source, what string, hosts ...string) error {
 
 // explain returns the state of the name in the request's path. It reads the objects that request the name, and queries the DNS servers.
 func explain(r *http.Request, s Source) (Explanation, error) {
-	host, err := hostOf(r.PathValue("name"))
+	host, err := HostOf(r.PathValue("name"))
 	e := Explanation{Host: host, At: time.Now().UTC()}
 	if err != nil {
 		return e, NotFound(err.Error())
@@ -198,6 +199,7 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 
 	health := s.Health()
 	e.Standby = health.Standby
+	e.Notes = problem.Messages(problem.Where(health.Problems, func(k problem.Kind) bool { return k == problem.ConfigurationRefused }))
 	for _, call := range health.Calls {
 		if call.Name == "adjust" {
 			e.Asked = call.At.UTC()
@@ -244,8 +246,8 @@ func whyInNoView(s Source, host string, health view.Health, rows []status.Row) e
 	return errOutsideZones(s, what, host)
 }
 
-// hostOf returns the canonical form of a host name that a user has entered.
-func hostOf(typed string) (string, error) {
+// HostOf returns the canonical form of a host name that a user has entered.
+func HostOf(typed string) (string, error) {
 	host, err := idn.ASCII(strings.TrimSpace(typed))
 	if err != nil {
 		return typed, err

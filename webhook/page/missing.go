@@ -18,6 +18,9 @@ func (e Explanation) Missing() []string {
 	if e.Standby != "" {
 		return []string{e.Standby}
 	}
+	if e.Outdated != "" {
+		return []string{e.Outdated}
+	}
 	var missing []string
 	if e.Unread != "" {
 		missing = []string{"the Kubernetes objects cannot be read: " + e.Unread}
@@ -55,7 +58,7 @@ func (e Explanation) Denied(object claim.Ref) (reasons []string) {
 
 // Excluded returns the reasons if the rules exclude the name from all views, which is permanent.
 func (e Explanation) Excluded() (reasons []string) {
-	mayBeOutdated := e.Standby != "" || e.Unread != "" // another replica is the leader, or the objects cannot be read
+	mayBeOutdated := e.Standby+e.Unread+e.Outdated != ""
 	if mayBeOutdated {
 		return nil
 	}

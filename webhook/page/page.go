@@ -2,14 +2,15 @@
 package page
 
 import (
+	"cmp"
 	"context"
-	"io"
 	"iter"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Source provides the names. *status.Judge implements it.
@@ -22,7 +23,7 @@ type Source interface {
 	Ask(ctx context.Context, names []status.Name)
 	Health() view.Health
 	Zones() []string
-	WriteZones(io.Writer) error
+	ZoneTable() zones.Table
 }
 
 // Objects is a Source that can also read the current Kubernetes objects, because the watch may report changes a little later.
@@ -52,18 +53,45 @@ type Names struct {
 
 // Explanation is the JSON of /names/{name}, which describes the state of a host name.
 type Explanation struct {
-	Host    string        `json:"host"`
-	At      time.Time     `json:"at"`
-	Asked   time.Time     `json:"asked,omitzero"`    // when external-dns last sent its desired records
-	Standby string        `json:"standby,omitempty"` // set if another replica is the leader, and has more information
-	Unread  string        `json:"unread,omitempty"`  // why the objects that request the name could not be read
-	Cached  string        `json:"cached,omitempty"`  // why its records come from a cache
-	Views   []status.Name `json:"views"`             // the name in each view that has a zone for it
+	Host    string    `json:"host"`
+	At      time.Time `json:"at"`
+	Asked   time.Time `json:"asked,omitzero"`    // when external-dns last sent its desired records
+	Standby string    `json:"standby,omitempty"` // set if another replica is the leader, and has more information
+	Unread  string    `json:"unread,omitempty"`  // why the objects that request the name could not be read
+	Cached  string    `json:"cached,omitempty"`  // why its records come from a cache
+	Notes   []string  `json:"notes,omitempty"`   // the problems that concern all names, such as an invalid configuration
+	// FromDNSNames is true if the user may not ask the webhook. Outdated is then why they may not show the present objects.
+	FromDNSNames bool   `json:"fromDNSNames,omitempty"`
+	Outdated     string `json:"outdated,omitempty"`
+
+	Views []status.Name `json:"views"` // the name in each view that has a zone for it
 
 	WithoutZone []string `json:"viewsWithoutZone,omitempty"` // the other views, which have no zone for the name
 
 	// Problems are the rows with a problem of the objects that request the name, or are meant to.
 	Problems []status.Row `json:"problems,omitempty"`
+}
+
+// ExplanationOf returns the Explanation for the row of a DNSName.
+func ExplanationOf(row status.Row, now time.Time, outdated string) Explanation {
+	e := Explanation{Host: row.Host, At: now.UTC(), FromDNSNames: true, Outdated: outdated}
+	for _, v := range row.Views {
+		n := status.Name{
+			View: v.View, Host: row.Host, Zone: v.Zone, State: v.State, Why: v.Why, Records: v.Records, Wildcard: v.Wildcard,
+			RecordsUnknown: len(v.Records) == 0 && v.State != status.Dropped,
+		}
+		if v.State == row.State && v.State != status.Published {
+			n.Why = cmp.Or(n.Why, row.Why)
+		}
+		if !row.IsFormer {
+			n.Claims = []claim.Ref{row.Object}
+		}
+		e.Views = append(e.Views, n)
+	}
+	if row.IsProblem {
+		e.Problems = []status.Row{row}
+	}
+	return e
 }
 
 // Hosts is the JSON of /objects/{kind}/{namespace}/{name}: the host names that an object requests.

@@ -185,7 +185,7 @@ func TestLinksToOtherPagesKeepTheFilters(t *testing.T) {
 		`<a href="?after=0.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused#names" rel="prev">`,
 		`<a href="?limit=10&amp;q=a%26b&amp;state=refused#names">First page</a>`,
 		`<a href="name/www.example.org?after=a.example.org&amp;limit=10&amp;q=a%26b&amp;state=refused">`,
-		`<a href="rows?q=a%26b&amp;state=refused">JSON</a>`,
+		`<a href="rows?q=a%26b&amp;state=refused&amp;anywhere=true">JSON</a>`,
 		`href="?limit=10&amp;q=a%26b&amp;state=failed#names"`, "21 to 28 of 40",
 	} {
 		if !strings.Contains(b.String(), want) {
@@ -236,7 +236,8 @@ func TestOnlyBrowsersGetTheZonesAsAPage(t *testing.T) {
 		r := httptest.NewRequest(http.MethodGet, "/zones", nil)
 		r.Header.Set("Accept", accept)
 		page.Handler(func() page.Source { return pagetest.Site(moment()) }, "v1").ServeHTTP(w, r)
-		if !strings.HasPrefix(w.Header().Get("Content-Type"), want) || !strings.Contains(w.Body.String(), "example.org") {
+		text := strings.ReplaceAll(w.Body.String(), "<wbr>", "")
+		if !strings.HasPrefix(w.Header().Get("Content-Type"), want) || !strings.Contains(text, "example.org") {
 			t.Errorf("%s: %v\n%s", accept, w.Header(), w.Body)
 		}
 	}

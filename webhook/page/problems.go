@@ -22,7 +22,7 @@ func (a All) isFailing(b view.BackendHealth) bool {
 // hasOwnReason reports whether the reason of a row is more than an outage, which a note names once for all rows.
 func (a All) hasOwnReason(r status.Row) bool {
 	if r.State == status.Published {
-		return r.IsProblem && r.Reason != report.Pending
+		return r.Reason != report.Pending
 	}
 	return len(r.Views) == 0 || slices.ContainsFunc(r.Views, func(v status.RowView) bool { return v.State == r.State && !a.isInOutage(v) })
 }
@@ -46,6 +46,34 @@ func (e Explanation) warnings() (all []string) {
 		}
 	}
 	return all
+}
+
+// caveats describes why the explanation may not show the present state.
+func (e Explanation) caveats() (all []string) {
+	add := func(before, cause, after string) {
+		if cause != "" {
+			all = append(all, before+cause+after)
+		}
+	}
+	add("", e.Standby, ". Query the leader instead")
+	add("the Kubernetes objects may have changed since, and cannot be read: ", e.Unread, "")
+	add(cachedReason, e.Cached, "")
+	add("", e.Outdated, "")
+	if e.FromDNSNames {
+		all = append(all, "you may not ask the webhook, so this is the last state that it has written to a DNSName")
+	}
+	return append(all, e.Notes...)
+}
+
+// why returns the reason of a view, without the refusals that are warnings.
+func (e Explanation) why(n status.Name) string {
+	warnings := strings.Join(e.warnings(), "\n")
+	for _, denial := range n.Denied {
+		if strings.Contains(warnings, denial.Why) {
+			n.Why = strings.TrimPrefix(strings.Replace("; "+n.Why, "; "+denial.Why, "", 1), "; ")
+		}
+	}
+	return n.Why
 }
 
 // hints returns the hints of a view that are no warnings.

@@ -41,11 +41,15 @@ func withFilter(q status.Query, key, value string, states []status.State) (_ sta
 	switch key {
 	case "q":
 		q.Text = searchText(value)
+	case "anywhere":
+		q.Anywhere = value == "true"
+	case "orOutside":
+		q.OrOutside = value == "true"
 	case "view":
 		q.View = value
 	case "zone":
 		if value != "" {
-			q.Zone, err = hostOf(value)
+			q.Zone, err = HostOf(value)
 		}
 	case "namespace":
 		q.Namespace = value
@@ -62,7 +66,7 @@ func withFilter(q status.Query, key, value string, states []status.State) (_ sta
 			err = fmt.Errorf("%q: must be a number from 1 to %d", value, maxNames)
 		}
 	default:
-		err = errors.New("must be q, view, zone, state, situation, namespace, owner, after or limit")
+		err = errors.New("must be q, anywhere, view, zone, state, orOutside, situation, namespace, owner, after or limit")
 	}
 	return q, err
 }

@@ -25,14 +25,8 @@ func (e Explanation) Text(w io.Writer) error {
 	for _, warning := range e.warnings() {
 		b.WriteString("  warning: " + oneLine(warning) + "\n")
 	}
-	if e.Standby != "" {
-		b.WriteString("  " + Plain(e.Standby) + ". Query the leader instead\n")
-	}
-	if e.Unread != "" {
-		b.WriteString("  the Kubernetes objects may have changed since, and cannot be read: " + Plain(e.Unread) + "\n")
-	}
-	if e.Cached != "" {
-		b.WriteString("  " + cachedReason + Plain(e.Cached) + "\n")
+	for _, caveat := range e.caveats() {
+		b.WriteString("  " + oneLine(caveat) + "\n")
 	}
 	if !e.Asked.IsZero() {
 		b.WriteString("  as requested by external-dns at " + zones.Stamp(e.Asked) + "\n")
@@ -42,8 +36,11 @@ func (e Explanation) Text(w io.Writer) error {
 		if n.Why == a.why {
 			n.Why = ""
 		}
-		n.Hints = e.hints(n)
+		n.Why, n.Hints = e.why(n), e.hints(n)
 		for _, f := range facts(n) {
+			if f.name == "records" && e.FromDNSNames && n.RecordsUnknown { // they may be those of another team
+				continue
+			}
 			head := f.name
 			for _, line := range f.lines {
 				fmt.Fprintf(&b, "  %-9s %s\n", head, oneLine(line))
@@ -90,6 +87,7 @@ func facts(n status.Name) []fact {
 		{"why", why},
 		{"situation", situation},
 		{"records", recordLines(n)},
+		{"instead", wildcardLines(n)},
 		{"shared by", shared},
 		{"owner", ownerLines(n)},
 		{"answers", answerLines(n)},
@@ -113,6 +111,13 @@ func recordLines(n status.Name) (lines []string) {
 		lines = append(lines, record(r))
 	}
 	return lines
+}
+
+func wildcardLines(n status.Name) []string {
+	if n.Wildcard == nil {
+		return nil
+	}
+	return []string{n.Wildcard.String()}
 }
 
 // ownerLines returns the owner of a name, or that of each record if they differ.

@@ -67,10 +67,26 @@ func (r *run) whyClassIsDoubtful(class string) string {
 	if areClassesUnreadable {
 		why = "the cluster's IngressClasses cannot be read"
 	}
-	if meant != "" {
+	switch {
+	case slices.Contains(r.facts.IngressClasses, meant):
 		why += "; did you mean " + meant + "?"
+	case meant != "":
+		why += "; " + similarInRules(meant)
 	}
 	return why
+}
+
+// ClassDoubt describes a class of the rules that only differs from another one by a typing error, or returns "".
+func (p *Policy) ClassDoubt(class string) string {
+	if meant := spelling.Nearest(class, p.classesInRules); class != "" && meant != "" && meant != class {
+		return similarInRules(meant)
+	}
+	return ""
+}
+
+// similarInRules does not suggest the class, because without an IngressClass nothing shows which spelling is right.
+func similarInRules(class string) string {
+	return "the rules have " + class + ", so one of the two may be misspelled"
 }
 
 // similarClass returns the class in the cluster or in a rule that was probably meant, or "". The result is cached for the run.

@@ -139,7 +139,7 @@ func TestMisspellingsAreReported(t *testing.T) {
 			class:     "nginx-internl",
 			inCluster: []string{},
 			action:    policy.Keep,
-			message:   "did you mean nginx-internal?",
+			message:   "the rules have nginx-internal, so one of the two may be misspelled",
 		},
 		{name: "a rule's class", class: "nginx-internal", inCluster: []string{"haproxy"}, knownClasses: true, action: policy.Drop},
 		{

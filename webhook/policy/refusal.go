@@ -40,7 +40,7 @@ func (r Refusal) String() string {
 		subject = denial + ", which"
 	}
 	advice := adviceToGrant(r.HasGrants, r.Host, holder.Namespace, r.Claim.Namespace)
-	return fmt.Sprintf("%s belongs to %s, by %s. To share it, %s", subject, owner, refText(holder), advice)
+	return fmt.Sprintf("%s belongs to %s, by %s. Choose another host. To share it, %s", subject, owner, refText(holder), advice)
 }
 
 // adviceToGrant returns how to allow a host to one namespace, or to several together.

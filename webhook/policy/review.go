@@ -151,7 +151,9 @@ func (rv *review) mayStillRequest(owner *requestInView) bool {
 	case retention.NotReportedYet: // it has just got an address; once external-dns has read that, it reports all hosts of the object
 		return !hasGivenUpName() && !rv.record.IsObjectReported
 	}
-	return c.Pending || isUnserved(c, rv.host.name)
+	// A name that the object has just had in its spec is from no template. Rules can have published it without an address.
+	hasRemovedName := c.Kind == "ingress" && claim.WasServed(rv.host.run.facts.Claims, rv.host.name)
+	return c.Pending && !hasRemovedName || isUnserved(c, rv.host.name)
 }
 
 // describe returns what a request means for an existing record. concerned is false if the record cannot be the object's.

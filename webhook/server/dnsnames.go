@@ -31,7 +31,7 @@ func (s *Server) writeDNSNames(ctx context.Context, api dnsnames.API) {
 	f := s.Configuration()
 	namespace, _ := program.Namespace(os.Getenv("POD_NAMESPACE"), "") // outside a pod, the name must suffice
 	release := dnsnames.Release{Namespace: namespace, Name: cmp.Or(f.Server.StateLease, f.Server.Lease, f.ExternalDNS.TXTOwnerID)}
-	writer := dnsnames.NewWriter(ctx, api, release, s.log)
+	writer := dnsnames.NewWriter(ctx, api, release, s.watcher.Versions, s.log)
 
 	var last surveyInputs
 	for decidedAt := time.Now(); sleep.For(ctx, eventInterval) == nil && s.leadership.mayWrite(); {
@@ -48,7 +48,7 @@ func (s *Server) writeDNSNames(ctx context.Context, api dnsnames.API) {
 		if s.watcher.Synced() != nil {
 			continue
 		}
-		if err := backend.Caught(func() { writer.Update(ctx, p.Rows(), inputs != last || inputs.isStopped) }); err != nil {
+		if err := backend.Caught(func() { writer.Update(ctx, p.RowsWithReasons(), inputs != last || inputs.isStopped) }); err != nil {
 			s.log.ErrorContext(ctx, "internal error", "error", err)
 		}
 		last = inputs

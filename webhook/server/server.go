@@ -315,6 +315,8 @@ func (s *Server) newProvider(
 			TTL:         v.TTL,
 			Backend:     s.copies.backendFor(i, backends[i].Backend),
 			BackendName: v.Backend.Kind,
+			Service:     v.Backend.Title(),
+			Public:      v.IsForPublicClients(),
 			Local:       backendkind.IsLocal(v),
 		})
 	}

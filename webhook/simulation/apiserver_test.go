@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -33,7 +34,8 @@ type apiServer struct {
 	lastUID   int
 	discovery map[string]cachedResponse // by path: the webhook repeats these requests every five seconds
 
-	onEvent func(core.Event) // it can be nil
+	onEvent  func(core.Event)           // it can be nil
+	dnsNames map[string]json.RawMessage // by path; nil: the CRD is missing
 }
 
 type cachedResponse struct {
@@ -152,6 +154,8 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		return failure(r, code), nil
 	case strings.Contains(r.URL.Path, "/leases"):
 		return s.lease(r), nil
+	case s.dnsNames != nil && strings.Contains(r.URL.Path, "/dnsnames"):
+		return s.dnsName(r), nil
 	case r.Method == http.MethodPost: // an Event
 		if s.onEvent != nil {
 			var event core.Event
@@ -224,6 +228,26 @@ func (s *apiServer) lease(r *http.Request) *http.Response {
 		s.leases[lease.Name] = lease
 	}
 	return respond(r, http.StatusOK, must(json.Marshal(lease)))
+}
+
+// dnsName lists, writes or deletes DNSNames. Only the webhook writes them, so its watch has no events.
+func (s *apiServer) dnsName(r *http.Request) *http.Response {
+	switch {
+	case r.Method == http.MethodPatch:
+		s.dnsNames[r.URL.Path] = must(io.ReadAll(r.Body))
+	case r.Method == http.MethodDelete:
+		delete(s.dnsNames, r.URL.Path)
+	case r.URL.Query().Has("watch"):
+		response := respond(r, http.StatusOK, nil)
+		events, end := io.Pipe()
+		context.AfterFunc(r.Context(), func() { _ = end.Close() })
+		response.Body = events
+		return response
+	default:
+		items := slices.AppendSeq([]json.RawMessage{}, maps.Values(s.dnsNames))
+		return respond(r, http.StatusOK, must(json.Marshal(fields{"metadata": fields{"resourceVersion": "1"}, "items": items})))
+	}
+	return respond(r, http.StatusOK, []byte("{}"))
 }
 
 func failure(r *http.Request, code int) *http.Response {

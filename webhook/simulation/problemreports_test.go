@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -13,10 +14,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/miekg/dns"
 	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/spokedns/spokedns/internal/listwatch"
+	"github.com/spokedns/spokedns/webhook/dryrun/answer"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/server/diagnosis"
+	"github.com/spokedns/spokedns/webhook/server/dnsnames"
+	"github.com/spokedns/spokedns/webhook/server/dnsnames/v1alpha1"
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/status/report"
 	"github.com/spokedns/spokedns/webhook/view/problem"
@@ -230,7 +237,7 @@ func (a *audience) checkAlerts(problems []problem.Problem) {
 	}
 }
 
-// checkName checks that explain, the page, the row of list and the Events give www the same state.
+// checkName checks that explain, the page, the row of list, the DNSName and the Events give www the same state, and that DNS agrees.
 func (a *audience) checkName(want status.State) status.Row {
 	a.t.Helper()
 	var explanation page.Explanation
@@ -255,6 +262,9 @@ func (a *audience) checkName(want status.State) status.Row {
 		}
 	}
 
+	a.checkDNSName(row)
+	a.checkAnswers(row)
+
 	events := slices.DeleteFunc(slices.Clone(a.told), func(e core.Event) bool { return e.InvolvedObject.Name != row.Object.Name })
 	if len(events) == 0 {
 		a.t.Fatalf("%s: %s has no Event", a.phase, row.Object)
@@ -269,6 +279,59 @@ func (a *audience) checkName(want status.State) status.Row {
 	}
 	return row
 }
+
+// checkDNSName compares a row with what its team can read.
+func (a *audience) checkDNSName(row status.Row) {
+	a.t.Helper()
+	stored := must(dnsnames.Read(a.t.Context(), must(listwatch.New(a.api.config())), row.Object.Namespace))
+	i := slices.IndexFunc(stored, func(o *v1alpha1.DNSName) bool {
+		return o.Spec.Host == row.Host && dnsnames.RowOf(o).Object == row.Object
+	})
+	if i < 0 {
+		a.t.Fatalf("%s: %s has no DNSName", a.phase, row.Object)
+	}
+	got := dnsnames.RowOf(stored[i])
+	isSame := func(x, y status.RowView) bool {
+		return x.View == y.View && x.State == y.State && (x.State == status.Published || x.Why != "")
+	}
+	isReady := meta.IsStatusConditionTrue(stored[i].Status.Conditions, v1alpha1.Ready)
+	if got.State != row.State || got.IsProblem != row.IsProblem || !slices.EqualFunc(got.Views, row.Views, isSame) ||
+		!says(got.Why, row.Why) || isReady != (row.State == status.Published) {
+		a.errorf("list has %+v, and the DNSName %+v", row, stored[i].Status)
+	}
+}
+
+// checkAnswers compares a row with the response to a DNS query for its host in each view.
+func (a *audience) checkAnswers(row status.Row) {
+	a.t.Helper()
+	for _, v := range a.configuration().Views {
+		in := row.In(v.Name)
+		if in == nil || in.RecordsUnknown || !in.IsAnswered && in.State == status.Refused {
+			continue
+		}
+		zones, server := a.network.serverOf(v), new(answer.Server)
+		server.Replace(zonesOn(zones.number), zones.records())
+		var response lastResponse
+		server.ServeDNS(&response, new(dns.Msg).SetQuestion(dns.Fqdn(row.Host), dns.TypeA))
+		text := fmt.Sprint(response.Answer)
+		lacksValue := func(r status.Record) bool {
+			return r.Type != "AAAA" && slices.ContainsFunc(r.Values, func(value string) bool { return !strings.Contains(text, value) })
+		}
+		if in.IsAnswered != (len(response.Answer) > 0) || slices.ContainsFunc(in.Records, lacksValue) {
+			a.errorf("list has %+v, and DNS answers %s", in, text)
+		}
+	}
+}
+
+// lastResponse receives a DNS response without a socket, which would stop the test's clock.
+type lastResponse struct {
+	dns.ResponseWriter
+	*dns.Msg
+}
+
+func (r *lastResponse) WriteMsg(m *dns.Msg) error { r.Msg = m; return nil }
+func (*lastResponse) RemoteAddr() net.Addr        { return &net.TCPAddr{} }
+func (*lastResponse) LocalAddr() net.Addr         { return &net.TCPAddr{} }
 
 func describeEvents(events []core.Event) (text string) {
 	for _, e := range events {

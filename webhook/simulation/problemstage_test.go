@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -62,8 +63,9 @@ func (s *stage) install(h *history) {
 	var ctx context.Context
 	ctx, s.stopInformers = context.WithCancel(s.t.Context())
 	s.cluster = newCluster(ctx, h, slog.New(slog.DiscardHandler))
+	s.api.dnsNames = map[string]json.RawMessage{}
 	if former != nil {
-		s.api.leases, s.api.lastUID = former.api.leases, former.api.lastUID
+		s.api.leases, s.api.lastUID, s.api.dnsNames = former.api.leases, former.api.lastUID, former.api.dnsNames
 	}
 	s.api.onEvent = func(event core.Event) {
 		s.eventsMu.Lock()

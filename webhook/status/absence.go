@@ -86,17 +86,14 @@ func (k *knowledge) isWanted(host string) bool {
 	return k.Facts != nil && slices.ContainsFunc(k.Facts.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) })
 }
 
-// wildcardHint describes the closest wildcard above a name without records, or returns "".
+// wildcardHint describes a requested wildcard that would answer for a name without an answer, or returns "".
 func (k *knowledge) wildcardHint(n *Name) string {
-	if len(n.Records) > 0 {
+	if len(n.Records) > 0 || n.Wildcard != nil {
 		return ""
 	}
 	for name := n.Host; name != n.Zone && name != ""; {
 		_, name, _ = strings.Cut(name, ".") // continues with the parent
-		if k.firstRecord(k.Views.ByName[n.View], "*."+name) != nil {
-			return "the zone has the wildcard *." + name + ", which can answer for this name"
-		}
-		if objects := k.claims("*." + name); len(objects) > 0 {
+		if objects := k.claims("*." + name); len(objects) > 0 && k.firstRecord(k.Views.ByName[n.View], "*."+name) == nil {
 			return objects[0].String() + " requests a wildcard that this view lacks: see `spokedns explain " + shell.Quote("*."+name) + "`"
 		}
 	}

@@ -14,11 +14,19 @@ import (
 // Ask queries the DNS servers for the names, and adds their answers. Names are skipped if their backend cannot send DNS queries.
 func (j *Judge) Ask(ctx context.Context, names []Name) {
 	views := j.Knowledge().Views
+	Ask(ctx, names, func(view string) backend.Asker {
+		asker, _ := views.ByName[view].Backend.(backend.Asker)
+		return asker
+	})
+}
+
+// Ask is Judge.Ask with other servers. serversOf returns nil for a view that has none.
+func Ask(ctx context.Context, names []Name, serversOf func(view string) backend.Asker) {
 	var queries errgroup.Group
 	for i := range names {
 		n := &names[i]
-		asker, ok := views.ByName[n.View].Backend.(backend.Asker)
-		if !ok {
+		asker := serversOf(n.View)
+		if asker == nil {
 			continue
 		}
 		var types []string

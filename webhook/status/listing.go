@@ -19,6 +19,8 @@ import (
 // Query selects names. Empty fields match all names.
 type Query struct {
 	Text      string // a part of the host name, in ASCII or Unicode
+	Anywhere  bool   // Text can also be a part of a row's object, namespace or answer, or its host with a path
+	OrOutside bool   // the state WithProblem also selects the rows in no zone
 	View      string
 	Zone      string // the canonical name of a zone
 	State     State

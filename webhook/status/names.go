@@ -35,14 +35,20 @@ const (
 	Leaving   State = "leaving"   // its deletion is pending: external-dns published it and no longer requests it
 	Foreign   State = "foreign"   // it has records that nothing in this cluster requests
 
+	// Unresolvable means that the records are those that the rules specify, but clients do not get an answer from them.
+	Unresolvable State = "unresolvable"
+
 	// Outside means that no view has a zone for the name, so only a Row has this state.
 	Outside State = "outside"
 )
 
 // States returns all states, beginning with the states that users should check.
 func States() []State {
-	return []State{Failed, Refused, Held, LeftAlone, Waiting, Leaving, Unasked, Published, Dropped, Foreign}
+	return []State{Failed, Refused, Unresolvable, Held, LeftAlone, Waiting, Leaving, Unasked, Published, Dropped, Foreign}
 }
+
+// IsWritten reports whether a name in this state has the records that the rules specify.
+func (s State) IsWritten() bool { return s == Published || s == Unresolvable }
 
 // Text returns the name of a state in texts for people.
 func (s State) Text() string {
@@ -87,6 +93,7 @@ type Name struct {
 	RuleText string           `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
 	Claims   []claim.Ref      `json:"claims,omitempty"`   // the objects that request the name
 	Records  []Record         `json:"records,omitempty"`  // the existing records, without ownership records
+	Wildcard *Wildcard        `json:"wildcard,omitempty"` // answers instead, if the name has no records
 	Parts    []Part           `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
 	Owner    string           `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
 	Object   string           `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
@@ -108,6 +115,17 @@ type Name struct {
 	// Grounds are what a user can confirm of the name, for Confirmation.Ground. They have not changed after GroundsSince.
 	Grounds      []string  `json:"grounds,omitempty"`
 	GroundsSince time.Time `json:"groundsSince,omitzero"`
+}
+
+// Wildcard is a wildcard that answers for a name.
+type Wildcard struct {
+	Host    string   `json:"host"`
+	Records []Record `json:"records"`
+}
+
+// String describes the answer for users.
+func (w *Wildcard) String() string {
+	return "the wildcard " + w.Host + " answers with " + valuesOf(w.Records)
 }
 
 // Part is the records that one cluster contributes to a shared name.
@@ -220,6 +238,10 @@ func (k *knowledge) name(at zones.ViewZone, host string) Name {
 	n.Owner, n.Object = owner.ID, owner.Object()
 	if k.Snapshot != nil {
 		n.addSharedParts(k.Snapshot.SharedAt(v, host))
+	}
+
+	if len(n.Records) == 0 && !n.RecordsUnknown {
+		n.Wildcard = k.wildcardFor(at, host)
 	}
 
 	if n.OwnPart().Away && n.Why != "" {

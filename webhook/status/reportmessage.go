@@ -31,7 +31,7 @@ func (r *reporter) describe(of *report.Report) (state, details string) {
 	case of.View != "":
 		state, reasons = r.describeInView(of)
 	case of.Reason == report.OutsideZones:
-		state, reasons = "not published by this installation", []string{of.Why, r.spelling.whyOutside(host)} // another may have its zone
+		state, reasons = Outside.Text()+" of this installation", []string{of.Why, r.spelling.whyOutside(host)} // another may have its zone
 	case of.Reason == report.Refused:
 		state, reasons = Refused.Text(), r.denialsOf(c, host)
 	case of.Reason == report.Defended:

@@ -206,6 +206,8 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return warningOf(report.Doubtful, report.Brief), why
 	case state == Dropped && d.Rule == policy.Implied: // a wildcard certificate is no request for a name
 		return report.Subject{}, ""
+	case state == Dropped && r.LeftToOtherViews[key] != "":
+		return report.Subject{Reason: report.Dropped, Level: report.Intended}, why
 	case state == Dropped, slices.Contains(d.Dropped, c.Ref):
 		return r.subjectOfExclusion(c, host), ""
 	case exists && r.Verdicts[key].IsLeftOver():
@@ -214,6 +216,8 @@ func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string, key
 		return warningOf(report.Failed, report.Brief), why
 	case state == Refused:
 		return warningOf(report.Refused, report.Brief), why
+	case state == Unresolvable:
+		return warningOf(report.Unresolvable, report.Brief), why
 	case state == LeftAlone:
 		return warningOf(report.LeftAlone, report.Brief), why
 	case state == Held && !d.IsLagging:

@@ -12,8 +12,10 @@ import (
 
 // Row is one host name for one object, in all views.
 type Row struct {
-	Host   string    `json:"host"`            // "" for an object that is meant to request a name, and has none
-	Object claim.Ref `json:"object,omitzero"` // zero for a name that no object of this cluster requests, or has requested
+	Host string `json:"host"` // "" for an object that is meant to request a name, and has none
+	// Intended is the host that such an object has in a place where it has no effect, if any.
+	Intended string    `json:"intendedHost,omitempty"`
+	Object   claim.Ref `json:"object,omitzero"` // zero for a name that no object of this cluster requests, or has requested
 	// IsFormer is true if the name was published for the object, which is gone or no longer requests it.
 	IsFormer bool `json:"former,omitempty"`
 
@@ -34,10 +36,14 @@ type RowView struct {
 	State     State     `json:"state"`
 	Situation Situation `json:"situation,omitempty"`
 	// Records are the view's answer. They are omitted if the name is only published for another object.
-	Records        []Record `json:"records,omitempty"`
-	RecordsUnknown bool     `json:"recordsUnknown,omitempty"` // the zone cannot be read
+	Records        []Record  `json:"records,omitempty"`
+	RecordsUnknown bool      `json:"recordsUnknown,omitempty"` // the zone cannot be read
+	Wildcard       *Wildcard `json:"wildcard,omitempty"`       // answers instead, if the name has no records
 
-	Owners []string `json:"-"` // the owner IDs that have records of the name
+	Owners     []string `json:"-"` // the owner IDs that have records of the name
+	Why        string   `json:"-"` // why the view does not publish the name for the object; only from RowsWithReasons
+	IsAnswered bool     `json:"-"` // clients get records of the name, also if Records omits them
+	IsOwn      bool     `json:"-"` // the Records were published for the namespace of the object
 }
 
 // RowStates returns all states of rows, beginning with those that users should check.

@@ -19,10 +19,29 @@ func (q *Query) selectsInAnyState(r *Row) bool {
 	if q.Namespace != "" && q.Namespace != r.Object.Namespace {
 		return false
 	}
-	if !q.isPartOf(r.Host) && (r.Host != "" || !strings.Contains(r.Object.Name, q.Text)) {
+	if !q.finds(r) {
 		return false
 	}
 	return q.View+q.Zone+q.Owner+string(q.Situation) == "" || slices.ContainsFunc(r.Views, q.selectsView)
+}
+
+// finds reports whether Text is a part of a row's host, of its object with its namespace, or of an answer.
+func (q *Query) finds(r *Row) bool {
+	if q.isPartOf(r.Host) || r.Host == "" && (q.isPartOf(r.Intended) || strings.Contains(r.Object.Name, q.Text)) {
+		return true
+	}
+	if !q.Anywhere {
+		return false
+	}
+	hasValue := func(record Record) bool {
+		return slices.ContainsFunc(record.Values, func(value string) bool { return strings.Contains(strings.ToLower(value), q.Text) })
+	}
+	answers := func(v RowView) bool {
+		return slices.ContainsFunc(v.Records, hasValue) || v.Wildcard != nil && slices.ContainsFunc(v.Wildcard.Records, hasValue)
+	}
+	isObject := strings.Contains(r.Object.String(), q.Text) || q.Text == r.Object.Kind+"/"+r.Object.Name
+	host, _, hasPath := strings.Cut(q.Text, "/")
+	return r.Object.Kind != "" && isObject || hasPath && host == r.Host || slices.ContainsFunc(r.Views, answers)
 }
 
 // isPartOf reports whether a host contains Text. A part of an internationalized label only occurs in its Unicode form.
@@ -41,7 +60,7 @@ func (q *Query) hasState(r *Row, state State) bool {
 	case state == "":
 		return true
 	case state == WithProblem:
-		return r.IsProblem
+		return r.IsProblem || q.OrOutside && r.State == Outside
 	case len(r.Views) == 0:
 		return r.State == state
 	}
@@ -56,16 +75,18 @@ type RowPage struct {
 	States         map[State]int // the number of rows that each value of Query.State would select
 
 	// These do not depend on the query.
-	Problems int
-	Views    map[string]ViewCounts
+	Problems, Outside int
+	Views             map[string]ViewCounts
+	Namespaces        map[string]bool // those of all rows
 }
 
-// ViewCounts has the numbers of host names in a view.
+// ViewCounts has the numbers of host names in a view. Published are those that DNS answers now, also while their change is pending.
 type ViewCounts struct{ Published, Pending, Unknown int }
 
 // PageOf returns the page that a query selects. It only keeps a few pages of rows in memory.
 func PageOf(rows iter.Seq[Row], q Query) RowPage {
-	p, limit := RowPage{States: map[State]int{}, Views: map[string]ViewCounts{}}, cmp.Or(q.Limit, DefaultLimit)
+	p := RowPage{States: map[State]int{}, Views: map[string]ViewCounts{}, Namespaces: map[string]bool{}}
+	limit := cmp.Or(q.Limit, DefaultLimit)
 	states, counted := append(RowStates(), WithProblem), map[[2]string]bool{}
 	const pagesBetweenCuts = 4
 	var before []string
@@ -106,19 +127,27 @@ func (p *RowPage) count(r *Row, counted map[[2]string]bool) {
 	if r.IsProblem {
 		p.Problems++
 	}
+	if r.State == Outside {
+		p.Outside++
+	}
+	if r.Object.Namespace != "" {
+		p.Namespaces[r.Object.Namespace] = true
+	}
 	for _, v := range r.Views {
 		counts, key := p.Views[v.View], [2]string{v.View, r.Host}
+		isPublished, isPending := v.State == Published || v.IsAnswered && v.State != Foreign, v.State == Waiting
 		switch {
-		case counted[key]:
+		case counted[key], !v.RecordsUnknown && !isPublished && !isPending:
 			continue
 		case v.RecordsUnknown:
 			counts.Unknown++
-		case v.State == Published:
+			isPublished, isPending = false, false
+		}
+		if isPublished {
 			counts.Published++
-		case v.State == Waiting:
+		}
+		if isPending {
 			counts.Pending++
-		default:
-			continue
 		}
 		p.Views[v.View], counted[key] = counts, true
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/ownership"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/status/report"
@@ -16,9 +17,15 @@ import (
 
 // Rows yields a row for each name of each object, and then for each other name in the zones, in no particular order. The rows of an object
 // follow each other, and are made of its reports in Survey. Each iteration determines them anew, and the caller may keep them.
-func (j *Judge) Rows() iter.Seq[Row] {
+func (j *Judge) Rows() iter.Seq[Row] { return j.rows(false) }
+
+// RowsWithReasons is Rows with RowView.Why, which takes longer if the rules keep many names out of a view.
+func (j *Judge) RowsWithReasons() iter.Seq[Row] { return j.rows(true) }
+
+func (j *Judge) rows(explainsViews bool) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		m := j.rowMaker()
+		m.explainsViews = explainsViews
 		for c := range m.objects {
 			for _, row := range m.rowsOf(c, m.requestedBy(c)) {
 				if !yield(row) {
@@ -55,6 +62,8 @@ type rowMaker struct {
 	now          time.Time
 	completeUpTo time.Time // external-dns has read all changes of objects before this time
 	firstDecided time.Time // what was found at this time may be older, because the webhook had just started
+
+	explainsViews bool
 }
 
 func (j *Judge) rowMaker() *rowMaker {
@@ -95,6 +104,7 @@ func (m *rowMaker) rowsOf(c *claim.Claim, hosts []string) (rows []Row) {
 	}
 	if rows == nil && ofObject != nil {
 		rows = append(rows, m.rowOf(c, finding.NoHost, ofObject))
+		rows[0].Intended = m.examiner.IntendedHost(c)
 	}
 	return rows
 }
@@ -103,7 +113,11 @@ func (m *rowMaker) rowsOf(c *claim.Claim, hosts []string) (rows []Row) {
 func (m *rowMaker) rowOf(c *claim.Claim, host string, reports []report.Report) Row {
 	row, names := Row{Host: host, Object: c.Ref, State: Unasked}, m.namesOf(host)
 	for i := range names {
-		row.Views = append(row.Views, m.inView(&names[i], stateForObject(&names[i], reports)))
+		in := m.inView(&names[i], stateForObject(&names[i], reports), c.Namespace)
+		if m.explainsViews && in.State != Published {
+			in.Why = m.whyInView(&names[i], reports)
+		}
+		row.Views = append(row.Views, in)
 	}
 	if host != finding.NoHost {
 		row.State = MostUrgent(row.Views)
@@ -132,6 +146,17 @@ func (m *rowMaker) rowOf(c *claim.Claim, host string, reports []report.Report) R
 		row.Why = whyIn(row.State, names)
 	}
 	return row
+}
+
+// whyInView returns what the reports of an object say about a name in its view.
+func (m *rowMaker) whyInView(n *Name, reports []report.Report) (why string) {
+	for i := range reports {
+		if r := &reports[i]; r.Hosts[0] == n.Host && cmp.Or(r.View, n.View) == n.View {
+			_, reason := m.describe(r)
+			why = view.JoinReasons(why, reason)
+		}
+	}
+	return why
 }
 
 // membersIn returns what the members of the names' combined targets do.
@@ -193,11 +218,15 @@ func stateForObject(n *Name, reports []report.Report) State {
 	return n.State
 }
 
-func (m *rowMaker) inView(n *Name, state State) RowView {
-	v := RowView{View: n.View, Zone: n.Zone, State: state, RecordsUnknown: n.RecordsUnknown}
+// inView returns a name as an object in a namespace has it.
+func (m *rowMaker) inView(n *Name, state State, namespace string) RowView {
+	v := RowView{View: n.View, Zone: n.Zone, State: state, RecordsUnknown: n.RecordsUnknown, Wildcard: n.Wildcard}
+	v.IsAnswered = len(n.Records) > 0 && n.State != Unresolvable
 	if state != n.State && state != Published {
 		return v
 	}
+	v.IsOwn = state.IsWritten() || state != LeftAlone && n.Object != "" && ownership.Namespace(n.Object) == namespace &&
+		m.Snapshot.StateOfID(n.Owner).MayBeOurs()
 	v.Situation, v.Records, v.Owners = n.Situation, n.Records, m.ownerIDs(m.Views.ByName[n.View], n.Host)
 	for i := range v.Records {
 		v.Records[i].Owner, v.Records[i].Object = "", "" // they can name an object in another namespace
@@ -225,7 +254,7 @@ func (m *rowMaker) sinceOf(state State, names []Name) (since time.Time) {
 			at = n.History[0].Time
 		case isPending && state != Published && state != Waiting:
 			at = m.ifWitnessed(verdict.Since)
-		case state == Held, state == Dropped:
+		case state == Held, state == Dropped, state == Refused:
 			at = m.ifWitnessed(n.Since)
 		}
 		if at.After(since) {
@@ -284,7 +313,7 @@ func (m *rowMaker) rowWithoutRequest(host string) Row {
 		if n.State == Unasked && !m.Unpublished[host] && slices.ContainsFunc(names, func(n Name) bool { return len(n.Records) > 0 }) {
 			continue // only another view has the name
 		}
-		row.Views = append(row.Views, m.inView(n, n.State))
+		row.Views = append(row.Views, m.inView(n, n.State, ownership.Namespace(n.Object)))
 		row.IsProblem = row.IsProblem || n.Situation != "" && n.Situation != Delayed
 		owner := m.ownerOfName(m.existingRecords(m.Views.ByName[n.View], host))
 		if object, isKnown := claim.ParseRef(owner.Object()); isKnown && owner.State == zones.Ours && object.Namespace != "" {

@@ -26,6 +26,11 @@ func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State,
 		}
 		s = Leaving
 	}
+	if s == Published {
+		if obstacle := k.whyUnresolvable(at, host); obstacle != "" {
+			return Unresolvable, obstacle
+		}
+	}
 	if k.DryRun && (s == Waiting || s == Leaving) {
 		why = view.DryRunReason
 	}
@@ -122,6 +127,8 @@ func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exis
 // stateBeforeCreation returns the state of a name that the decision d publishes, but that has no records.
 func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d view.Decision) (s State, why string) {
 	switch {
+	case k.LeftToOtherViews[k.HostHash(v.Name, host)] != "" && !k.wasInLastResponse(v, host):
+		return Dropped, k.LeftToOtherViews[k.HostHash(v.Name, host)]
 	case k.WhyFiltered(host) != "":
 		return Waiting, k.WhyFiltered(host)
 	case d.Detail == "" && !k.wasInLastResponse(v, host):

@@ -194,6 +194,6 @@ func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
 		requested:       make([]deletion.Key, 0, nameCount),
 		comparesRecords: a.thorough || a.mismatches.comparisonDue(nameCount, time.Now()),
 
-		deletedBehindProxy: a.proxied.deletedIn(snapshot), takingOver: map[hostKey]bool{},
+		deletedBehindProxy: a.proxied.deletedIn(snapshot), takingOver: map[hostKey]bool{}, unstorable: map[hostKey]string{},
 	}
 }

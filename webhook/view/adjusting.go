@@ -38,6 +38,7 @@ type adjusting struct {
 	policies    policiesByView
 	requested   []deletion.Key // the keys of the endpoints in the response
 	refused     []refusal
+	unstorable  map[hostKey]string // see fitter.withoutUnstorable
 	differences []difference
 	takingOver  map[hostKey]bool // see takeOver
 }
@@ -120,7 +121,7 @@ func (a *adjusting) isSpecial(d *policy.Decision) bool {
 // publish converts the endpoints that the rules returned for a part to the form in which the views store them, and responds with them.
 func (a *adjusting) publish(ctx context.Context, decided policy.Result, last bool, respond func([]*endpoint.Endpoint)) error {
 	a.keepProperties(decided.Endpoints)
-	converted, rejected, err := a.fitter.inServiceForm(ctx, decided.Endpoints)
+	converted, rejected, err := a.fitter.inServiceForm(ctx, a.fitter.withoutUnstorable(decided.Endpoints, a.unstorable))
 	if err != nil {
 		return err
 	}
@@ -165,6 +166,7 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 // conclude logs the result of all parts, and returns the names that their existing records keep from being as requested.
 func (a *adjusting) conclude(ctx context.Context) (obstructed []requestedName) {
 	a.decisionLog.logRefusals(ctx, a.log, a.metrics, a.refused)
+	a.decisionLog.noteUnstorable(a.unstorable)
 	a.noteUsedTakeovers(ctx)
 	for i := range a.refused {
 		r := &a.refused[i]

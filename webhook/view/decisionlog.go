@@ -60,6 +60,7 @@ type Reasons struct {
 	Refusals          map[uint64]string   // why requested records cannot be published
 	Taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
 	AwaitsZone        map[uint64]bool     // those that end when a zone can be read again
+	LeftToOtherViews  map[uint64]string   // why an internal view omits records without that being a problem
 	FailedChanges     map[uint64]string   // why changes of the last Apply failed
 }
 
@@ -426,6 +427,16 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 		l.refused = append(l.refused, countIn(problem.RecordsRefused, key[0], n, "records are rejected as "+key[1]))
 	}
 	zones.Replace(m.refusedNow, counts)
+}
+
+// noteUnstorable stores Reasons.LeftToOtherViews.
+func (l *decisionLog) noteUnstorable(reasons map[hostKey]string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.LeftToOtherViews = make(map[uint64]string, len(reasons))
+	for name, why := range reasons {
+		l.LeftToOtherViews[name.hash(l.Seed)] = why
+	}
 }
 
 // JoinReasons appends another to reasons, unless one of them contains the other.

@@ -41,6 +41,42 @@ type fitter struct {
 	yielded  clusters.YieldedNames
 }
 
+// withoutUnstorable omits the records of a type that the service of an internal view lacks, if another view can store them. That is all
+// that their author can want, and such a service usually forwards the query. It adds the reasons to omitted.
+func (f *fitter) withoutUnstorable(in []*endpoint.Endpoint, omitted map[hostKey]string) []*endpoint.Endpoint {
+	type record struct{ name, typ string }
+	isStored, lacking := map[record]bool{}, map[*endpoint.Endpoint]*zones.View{}
+	for _, e := range in {
+		if e.RecordType == endpoint.RecordTypeA || e.RecordType == endpoint.RecordTypeCNAME { // without them, clients get another answer
+			continue
+		}
+		v, _, isKnown := f.views.ViewOf(e.SetIdentifier)
+		if !isKnown {
+			continue
+		}
+		switch zone, _ := f.snapshot.Zoning.ZoneOf(v, e.DNSName); {
+		case zone == "":
+		case slices.Contains(v.Backend.Limits().Types, e.RecordType):
+			isStored[record{e.DNSName, e.RecordType}] = true
+		case !v.Public && !backend.IsPublic(v.Backend, zone):
+			lacking[e] = v
+		}
+	}
+	if len(lacking) == 0 {
+		return in
+	}
+	return slices.DeleteFunc(slices.Clone(in), func(e *endpoint.Endpoint) bool {
+		v := lacking[e]
+		if v == nil || !isStored[record{e.DNSName, e.RecordType}] {
+			return false
+		}
+		key := hostKey{v.Name, e.DNSName}
+		why := cmp.Or(v.Service, "its service") + " stores no " + e.RecordType + " records, so only other views have them"
+		omitted[key] = JoinReasons(omitted[key], why)
+		return true
+	})
+}
+
 // fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish.
 func (f *fitter) fitAll(in []*endpoint.Endpoint, requested requestedRecords) (fitted []*endpoint.Endpoint, refused []refusal) {
 	fitted = make([]*endpoint.Endpoint, 0, len(in))

@@ -21,8 +21,10 @@ type Health struct {
 	Standby  string            `json:"standby,omitempty"`          // which replica leads, and why this one does not; "" on the leader
 	// HasSynchronized is false until external-dns has sent its records to this configuration.
 	HasSynchronized bool   `json:"hasSynchronized"`
-	Lease           string `json:"lease,omitempty"`   // NAMESPACE/NAME of the Lease with the state; this package leaves it empty
-	Cluster         string `json:"cluster,omitempty"` // the owner ID, unless it is the default; this package leaves it empty
+	Lease           string `json:"lease,omitempty"` // NAMESPACE/NAME of the Lease with the state; this package leaves it empty
+	// TakesConfirmations is true for the demo, which has no Lease, and gets them over HTTP.
+	TakesConfirmations bool   `json:"takesConfirmations,omitempty"`
+	Cluster            string `json:"cluster,omitempty"` // the owner ID, unless it is the default; this package leaves it empty
 	// Delayed are the targets that work again, and may still wait for their return. This package leaves it empty.
 	Delayed []string `json:"delayed,omitempty"`
 }
@@ -36,11 +38,12 @@ type Call struct {
 
 // BackendHealth is the state of a view's backend.
 type BackendHealth struct {
-	View  string `json:"view"`
-	Kind  string `json:"kind"`
-	Local bool   `json:"local,omitempty"` // each replica writes the zones for a name server in its pod
-	Zones int    `json:"zones"`
-	Waits int    `json:"waits,omitempty"` // number of zones that are unavailable now
+	View    string `json:"view"`
+	Kind    string `json:"kind"`
+	Service string `json:"service,omitempty"` // Kind in the words of the user
+	Local   bool   `json:"local,omitempty"`   // each replica writes the zones for a name server in its pod
+	Zones   int    `json:"zones"`
+	Waits   int    `json:"waits,omitempty"` // number of zones that are unavailable now
 	// Broken says since when a zone has been unreadable, and Why gives the reason. Both are empty if all zones can be read.
 	Broken string `json:"broken,omitempty"`
 	Why    string `json:"why,omitempty"`
@@ -66,7 +69,7 @@ func (p *Provider) HealthWith(problems []problem.Problem) Health {
 func backendHealth(lister *zones.Lister) (all []BackendHealth) {
 	memberships := lister.Zoning().Of
 	for _, v := range lister.Views.All {
-		b := BackendHealth{View: v.Name, Kind: v.BackendName, Local: v.Local}
+		b := BackendHealth{View: v.Name, Kind: v.BackendName, Service: v.Service, Local: v.Local}
 		for at, membership := range memberships {
 			if at.View != v {
 				continue

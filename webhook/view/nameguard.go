@@ -21,13 +21,14 @@ import (
 
 // nameGuard keeps this cluster from publishing the names of other clusters.
 type nameGuard struct {
-	views    *zones.Views
-	zones    *zones.Lister
-	results  *results
-	rules    *policy.Policy
-	registry ownership.Registry
-	facts    *factSource
-	dryRun   bool
+	views     *zones.Views
+	zones     *zones.Lister
+	results   *results
+	rules     *policy.Policy
+	registry  ownership.Registry
+	facts     *factSource
+	dryRun    bool
+	isPreview bool // a dry run, or a run on copies
 
 	hasSeenOtherOwners *atomic.Bool                     // survives a reload
 	checked            atomic.Pointer[map[hostKey]bool] // the names that the last Apply was to create, and whose owners were read
@@ -44,9 +45,9 @@ func (g *nameGuard) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
 	}
 	g.hasSeenOtherOwners.Store(true)
 	return &otherClusters{
-		views: g.views, rules: g.rules, snapshot: snapshot,
+		views: g.views, rules: g.rules, snapshot: snapshot, isPreview: g.isPreview,
 		known:     sync.OnceValue(func() policy.Facts { return g.facts.of(g.facts.objects(), snapshot) }),
-		contested: map[hostKey]contest{}, occupied: map[zones.ViewRecord]bool{},
+		contested: map[hostKey]contest{}, occupied: map[zones.ViewRecord]bool{}, isRequested: map[zones.ViewRecord]bool{},
 	}
 }
 

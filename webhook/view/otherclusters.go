@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 
@@ -24,19 +25,25 @@ import (
 // otherClusters checks requested records against the names of other clusters, in one Adjust or Apply. The holders of a name are the
 // clusters that have it according to the ownership records, including this cluster.
 type otherClusters struct {
-	views    *zones.Views
-	rules    *policy.Policy
-	known    func() policy.Facts
-	snapshot *zones.Snapshot
-	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
+	views     *zones.Views
+	rules     *policy.Policy
+	known     func() policy.Facts
+	snapshot  *zones.Snapshot
+	isPreview bool                     // see nameGuard
+	outdated  map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
 
 	mu        sync.Mutex
 	contested map[hostKey]contest
 	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+
+	isRequested map[zones.ViewRecord]bool // those of them that this cluster requests in the same view
 }
 
 // contest is about a published name that another cluster has, too.
-type contest struct{ object, warning string }
+type contest struct {
+	object, warning string
+	rival           zones.ViewRecord
+}
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
 func (o *otherClusters) checkRequested(record exclusive.Record, object string) error {
@@ -46,6 +53,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 		// Another cluster has this very record, so external-dns does not write it anyway. It stays in the response, because takeover and
 		// --migrate-from-txt-owner need it there.
 		o.noteOccupied(holders)
+		o.noteRequested(rival)
 		return nil
 	}
 	if !o.rules.Exclusive() {
@@ -189,10 +197,18 @@ func (o *otherClusters) occupiedRecords() map[zones.ViewRecord]bool {
 	return o.occupied
 }
 
+func (o *otherClusters) noteRequested(h exclusive.Holder) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.isRequested[o.views.ByName[h.View].Record(h.Key)] = true
+}
+
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.contested[hostKey{record.View, record.Name}] = contest{object, fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)}
+	o.contested[hostKey{record.View, record.Name}] = contest{
+		object, fmt.Sprintf("%s. Remove the name from one of the two clusters", rival), o.views.ByName[rival.View].Record(rival.Key),
+	}
 }
 
 // addTo adds the findings to the result of an Adjust, and logs the names that were not contested in the last one. o may be nil.
@@ -200,6 +216,8 @@ func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *re
 	if o == nil {
 		return
 	}
+	// During a migration, the rival is this cluster's second external-dns. The state in its view says how to take its records over.
+	maps.DeleteFunc(o.contested, func(_ hostKey, c contest) bool { return o.isPreview && o.isRequested[c.rival] })
 	r.contested = o.contested
 	logged := 0
 	for at, c := range o.contested {

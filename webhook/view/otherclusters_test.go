@@ -279,3 +279,17 @@ func TestAWildcardBesideTheApexOfAnotherSpoke(t *testing.T) {
 		}
 	})
 }
+
+// Two instances of external-dns have had one view each. The dry run of their successor has the first one's owner ID.
+func TestAMigrationIsNotToldToRemoveItsNames(t *testing.T) {
+	withTwoSpokes(t, func(t *testing.T, first, second *spoke) {
+		second.request("shop internal www 10.1.0.1")
+		first.names.Exclusive = new(false)
+		first.reload()
+		first.request("shop public www 10.1.0.1")
+		first.names.Exclusive, first.change = new(true), func(c *view.Config) { c.DryRun = true }
+		first.reload()
+		runSpokes(time.Minute, first)
+		first.expectReports(time.Now(), "shop NameLeftAlone www.example.org: not owned by external-dns in view internal")
+	})
+}

@@ -304,7 +304,7 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 	page := func() string {
 		t.Helper()
 		var b strings.Builder
-		if err := r.WriteZones(&b); err != nil {
+		if err := r.ZoneTable().Write(&b); err != nil {
 			t.Fatal(err)
 		}
 		return b.String()

@@ -95,7 +95,7 @@ func (p *Provider) connectRequests() {
 	}
 	guard := &nameGuard{
 		views: views, zones: p.zones, results: p.results, rules: c.Policy, registry: c.Registry, facts: p.facts,
-		dryRun: c.DryRun, hasSeenOtherOwners: &p.hasSeenOtherOwners,
+		dryRun: c.DryRun, isPreview: c.DryRun || c.Thorough, hasSeenOtherOwners: &p.hasSeenOtherOwners,
 	}
 	p.adjuster = &adjuster{
 		adjustSettings: adjustSettings{

@@ -2,17 +2,18 @@ package view
 
 import (
 	"context"
-	"io"
 	"time"
 	"weak"
+
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // CheckServers checks whether the DNS servers respond, to detect an outage before external-dns's next synchronization. Calls may
 // overlap: a view that an earlier call still checks is skipped.
 func (p *Provider) CheckServers(ctx context.Context) { p.zones.CheckServers(ctx) }
 
-// WriteZones writes a table of the zones of all views.
-func (p *Provider) WriteZones(w io.Writer) error { return p.zones.WriteTable(w) }
+// ZoneTable returns the states of the zones.
+func (p *Provider) ZoneTable() zones.Table { return p.zones.Table() }
 
 // Labelled lists all zones of all views. It fails if one of them cannot be listed, because external-dns would create the missing records
 // again.

@@ -98,7 +98,7 @@ func TestAnObjectWithManyNamesGetsOneReportForEachView(t *testing.T) {
 		const hosts = "n00.example.org, n01.example.org, n02.example.org, n03.example.org, n04.example.org and 95 more names: "
 		s.expectReports(start,
 			"shop NameDropped "+hosts+"excluded by a rule in view public: for n00.example.org, rule 1 does not match",
-			"shop NameOutsideZones www.example.net: not published by this installation: it is in none of the zones",
+			"shop NameOutsideZones www.example.net: in no zone of this installation: it is in none of the zones",
 			"shop NamePublished "+hosts+"published in view internal: for n00.example.org, A 10.0.0.1")
 	})
 }
@@ -134,7 +134,7 @@ func TestObjectsThatExternalDNSDoesNotReportGetReports(t *testing.T) {
 		runSpokes(time.Minute, s)
 		s.expectReports(time.Now(),
 			"a NameNotRequested not requested by external-dns: external-dns finds no host name",
-			"b NameOutsideZones www.exmaple.org: not published by this installation: it is in none of the zones: example.org",
+			"b NameOutsideZones www.exmaple.org: in no zone of this installation: it is in none of the zones: example.org",
 			"c NameWithoutAddress www.example.org: not requested by external-dns in view internal: the object has no address. Check its status",
 			"c NameWithoutAddress www.example.org: not requested by external-dns in view public: the object has no address. Check its status")
 	})

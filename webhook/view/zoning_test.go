@@ -154,7 +154,7 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	}
 
 	var page strings.Builder
-	if err := r.WriteZones(&page); err != nil {
+	if err := r.ZoneTable().Write(&page); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{

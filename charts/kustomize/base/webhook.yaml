@@ -83,10 +83,84 @@ spec:
               answers:
                 description: Answers is a summary of the records in all views.
                 type: string
+              conditions:
+                description: Conditions has Ready, which is true while each view that
+                  is meant to have the name publishes it.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               former:
                 description: Former is true if the name was published for the object,
                   which is gone or no longer requests it.
                 type: boolean
+              objectGeneration:
+                description: ObjectGeneration is the metadata.generation of the object
+                  for which the state is known. A Service has none.
+                format: int64
+                type: integer
+              objectNames:
+                description: ObjectNames is the number of DNSNames that this version
+                  of the object has.
+                format: int32
+                type: integer
+              objectVersion:
+                description: ObjectVersion is its metadata.resourceVersion.
+                type: string
               problem:
                 description: Problem is true if somebody must act.
                 type: boolean
@@ -112,8 +186,8 @@ spec:
                   description: View is the state of a name in one view.
                   properties:
                     records:
-                      description: Records are the answer, if the view publishes the
-                        name for this object.
+                      description: Records are the answer, if they were published
+                        for this namespace.
                       items:
                         description: Record has the records of one type.
                         properties:
@@ -145,6 +219,47 @@ spec:
                     view:
                       description: View is the name of the view.
                       type: string
+                    why:
+                      description: Why is the reason if the view does not publish
+                        the name.
+                      type: string
+                    wildcard:
+                      description: Wildcard answers instead, if the name has no records.
+                      properties:
+                        host:
+                          description: Host is the name of the wildcard.
+                          type: string
+                        records:
+                          description: Records are its answer.
+                          items:
+                            description: Record has the records of one type.
+                            properties:
+                              setID:
+                                description: SetID distinguishes the records of a
+                                  routing policy.
+                                type: string
+                              ttl:
+                                description: TTL is in seconds.
+                                format: int64
+                                type: integer
+                              type:
+                                description: Type is the type of the records, such
+                                  as A.
+                                type: string
+                              values:
+                                description: Values are the addresses, or the other
+                                  data.
+                                items:
+                                  type: string
+                                type: array
+                            required:
+                            - ttl
+                            - type
+                            type: object
+                          type: array
+                      required:
+                      - host
+                      type: object
                     zone:
                       description: Zone has the name in this view.
                       type: string
@@ -155,7 +270,8 @@ spec:
                   type: object
                 type: array
               why:
-                description: Why explains a name that is not published, or is doubtful.
+                description: Why explains a name that is not published in each view,
+                  or is doubtful.
                 type: string
             required:
             - since
@@ -164,8 +280,11 @@ spec:
             type: object
         required:
         - spec
-        - status
         type: object
+    selectableFields:
+    - jsonPath: .spec.host
+    - jsonPath: .spec.object
+    - jsonPath: .status.former
     served: true
     storage: true
     subresources: {}

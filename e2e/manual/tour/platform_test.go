@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -63,6 +66,21 @@ func newPlatform(t *testing.T) *platform {
 	must(t, err)
 	must(t, p.addRecord(ctx, "legacy.example.org 300 A 198.51.100.7"))
 	return p
+}
+
+// addTeam returns the kubeconfig of a user who only has the role edit in a namespace.
+func (p *platform) addTeam(t *testing.T, namespace string) string {
+	t.Helper()
+	_, err := p.Kubectl(t.Context(), "create", "rolebinding", "team", "--namespace", namespace, "--clusterrole=edit", "--user=developer")
+	must(t, err)
+	config, err := clientcmd.LoadFromFile(p.Cluster.Kubeconfig)
+	must(t, err)
+	for _, user := range config.AuthInfos {
+		user.Impersonate = "developer"
+	}
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, clientcmd.WriteToFile(*config, path))
+	return path
 }
 
 func (p *platform) addRecord(ctx context.Context, record string) error {

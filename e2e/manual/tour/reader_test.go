@@ -1,6 +1,7 @@
 package tour_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,12 +24,16 @@ import (
 // outputTimeout is generous, for busy machines.
 const outputTimeout = 2 * time.Minute
 
+// pageForTeams must work with only the permissions of a namespace.
+const pageForTeams = "docs/developers/not-resolving.md"
+
 // reader follows pages in a copy of the checkout.
 type reader struct {
-	platform  *platform
-	dir       string
-	env       []string
-	ownValues *strings.Replacer // of the manual's DNS server, key and registry
+	platform   *platform
+	kubeconfig string // that of the present page
+	dir        string
+	env        []string
+	ownValues  *strings.Replacer // of the manual's DNS server, key and registry
 }
 
 func newReader(t *testing.T, p *platform) *reader {
@@ -58,6 +63,9 @@ func (r *reader) follow(t *testing.T, page string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(stack.Root(), page))
 	must(t, err)
+	if r.kubeconfig = r.platform.Cluster.Kubeconfig; page == pageForTeams {
+		r.kubeconfig = r.platform.addTeam(t, "shop")
+	}
 	for _, b := range manual.Blocks(string(text)) {
 		switch {
 		case b.Directive == "save":
@@ -127,7 +135,7 @@ func (r *reader) run(ctx context.Context, commands string) (string, error) {
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", commands)
 	cmd.Dir = r.dir
 	home := filepath.Join(r.dir, ".helm")
-	cmd.Env = append(append(os.Environ(), r.env...), "KUBECONFIG="+r.platform.Cluster.Kubeconfig,
+	cmd.Env = append(append(os.Environ(), r.env...), "KUBECONFIG="+cmp.Or(r.kubeconfig, r.platform.Cluster.Kubeconfig),
 		"PATH="+r.dir+":"+filepath.Join(stack.Root(), ".tools")+":"+os.Getenv("PATH"),
 		"HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)
 	out, err := cmd.CombinedOutput()

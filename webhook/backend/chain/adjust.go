@@ -9,8 +9,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-const opAdjust = "chain: adjust"
-
 // Adjust implements backend.Adjuster. It asks the other webhook how it will store the records. Records that are missing from the
 // response are not supported. If a record causes an error response, it is identified and omitted, so that it does not affect the others.
 // An existing record is returned as it is, if writing it has shown that the service stores it in that form.
@@ -38,7 +36,7 @@ func (b *Backend) Adjust(ctx context.Context, zone string, sets []backend.RRset)
 	return adjusted.sets, q.missingErrors(adjusted, d.rejected)
 }
 
-var errNotReturned = errors.New("the other webhook does not support it: its response does not contain the record")
+var errNotReturned = errors.New("the provider does not support it: its response does not contain the record")
 
 // nameKey is the part of a record's key that the other webhook does not change.
 type nameKey struct{ name, setID string }
@@ -70,7 +68,7 @@ func (q *adjustRequest) send(ctx context.Context, names []string) error {
 // checkComplete returns an error if it is unknown for some names how the other webhook will store them.
 func (q *adjustRequest) checkComplete(d *delivery) error {
 	zoneError := func(err error) error {
-		return &backend.Error{Kind: kindOf(err), Op: opAdjust, Zone: q.zone, Err: err}
+		return &backend.Error{Kind: kindOf(err), Op: q.backend.op("adjust"), Zone: q.zone, Err: err}
 	}
 	if d.stopReason != nil && !errors.Is(d.stopReason, errRejectsAll) {
 		return zoneError(d.stopReason)
@@ -150,7 +148,7 @@ func (q *adjustRequest) missingErrors(adjusted adjustedRecords, rejectedNames ma
 				continue
 			}
 			err := cmp.Or(rejectedNames[s.Name], adjusted.unreadable[name], errNotReturned)
-			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: opAdjust, Zone: q.zone, Key: s.Key, Err: err})
+			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: q.backend.op("adjust"), Zone: q.zone, Key: s.Key, Err: err})
 		}
 	}
 	slices.SortFunc(errs, func(x, y error) int {

@@ -12,8 +12,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 )
 
-const opApply = "chain: apply"
-
 // Apply implements backend.Backend. It sends no further changes after ctx has ended. A running request continues in the background,
 // together with the check of its result and the repair of what it has left incomplete.
 func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
@@ -68,9 +66,9 @@ func (b *Backend) existingIn(zone string) backoff.Existing {
 // the later ones are not begun.
 func (b *Backend) applyInStages(ctx context.Context, zone string, due, all []backend.Change) error {
 	if ctx.Err() != nil {
-		return backend.Unfinished(ctx, opApply, zone, due, 0)
+		return backend.Unfinished(ctx, b.op("apply"), zone, due, 0)
 	}
-	filter, err := b.filterFor(ctx, opApply, zone)
+	filter, err := b.filterFor(ctx, b.op("apply"), zone)
 	if err != nil {
 		return err
 	}
@@ -91,16 +89,16 @@ func (b *Backend) applyInStages(ctx context.Context, zone string, due, all []bac
 		if len(changes) == len(due) {
 			return err
 		}
-		errs = append(errs, aboutChanges(changes, err, zone)...)
+		errs = append(errs, b.aboutChanges(changes, err, zone)...)
 	}
 	return errors.Join(errs...)
 }
 
 // aboutChanges returns the errors in err. One about the whole zone becomes one about these changes, because others may have been made.
-func aboutChanges(changes []backend.Change, err error, zone string) (errs []error) {
+func (b *Backend) aboutChanges(changes []backend.Change, err error, zone string) (errs []error) {
 	for _, e := range backend.Errors(err) {
 		if e.Key == (backend.Key{}) {
-			narrowed := backend.Unreached(opApply, zone, changes, e.Err)
+			narrowed := backend.Unreached(b.op("apply"), zone, changes, e.Err)
 			narrowed.Kind = e.Kind
 			e = narrowed
 		}
@@ -120,14 +118,14 @@ func (a *applyCall) whyBlocked(result error) error {
 	}
 	all := backend.Errors(result)
 	last := all[len(all)-1]
-	return &backend.Error{Kind: last.Kind, Op: opApply, Zone: a.zone, Err: last.Err}
+	return &backend.Error{Kind: last.Kind, Op: a.backend.op("apply"), Zone: a.zone, Err: last.Err}
 }
 
 // apply makes the changes of the call.
 func (a *applyCall) apply(ctx context.Context) (err error) {
 	b, zone := a.backend, a.zone
 	if b.peer.applying.Acquire(ctx, 1) != nil {
-		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone,
+		return &backend.Error{Kind: backend.Temporary, Op: a.backend.op("apply"), Zone: zone,
 			Err: fmt.Errorf("wait for another change, which may still be running: %w", context.Cause(ctx))}
 	}
 
@@ -136,7 +134,7 @@ func (a *applyCall) apply(ctx context.Context) (err error) {
 	done, started := a.startInBackground(ctx)
 	if !started {
 		b.peer.applying.Release(1)
-		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone, Err: errClosed}
+		return &backend.Error{Kind: backend.Temporary, Op: a.backend.op("apply"), Zone: zone, Err: errClosed}
 	}
 
 	select {
@@ -272,7 +270,7 @@ func (a *applyCall) decideUnits(existing existingRecords) {
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		for _, refused := range a.decideUnit(u) {
-			refused.Op, refused.Zone = opApply, a.zone
+			refused.Op, refused.Zone = a.backend.op("apply"), a.zone
 			a.errs = append(a.errs, refused)
 		}
 		if len(u.writes) == 0 {
@@ -340,11 +338,11 @@ func (a *applyCall) untriedErrors(ctx context.Context, p *progress) []error {
 		return nil
 	case ctx.Err() != nil:
 		finished := len(a.all) - len(p.untried)
-		return []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, finished)}
+		return []error{backend.Unfinished(ctx, a.backend.op("apply"), a.zone, p.untried, finished)}
 	case p.stopReason == nil: // the goroutine has panicked, which Apply reports
 		return nil
 	case p.noResults && !errors.Is(p.stopReason, backend.ErrFull): // all changes are affected, so one error covers the zone
-		return []error{&backend.Error{Kind: kindOf(p.stopReason), Op: opApply, Zone: a.zone, Err: p.stopReason}}
+		return []error{&backend.Error{Kind: kindOf(p.stopReason), Op: a.backend.op("apply"), Zone: a.zone, Err: p.stopReason}}
 	}
 	return a.errorsOf(p.untried, p.stopReason)
 }
@@ -352,7 +350,7 @@ func (a *applyCall) untriedErrors(ctx context.Context, p *progress) []error {
 func (a *applyCall) errorsOf(changes []backend.Change, cause error) []error {
 	errs := make([]error, len(changes))
 	for i, c := range changes {
-		errs[i] = &backend.Error{Kind: kindOf(cause), Op: opApply, Zone: a.zone, Key: c.Key(), Err: cause}
+		errs[i] = &backend.Error{Kind: kindOf(cause), Op: a.backend.op("apply"), Zone: a.zone, Key: c.Key(), Err: cause}
 	}
 	return errs
 }

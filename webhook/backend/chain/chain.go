@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/dnsname/suffix"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
@@ -59,13 +61,14 @@ type zone struct {
 }
 
 var (
-	_ backend.Backend   = (*Backend)(nil)
-	_ backend.Adjuster  = (*Backend)(nil)
-	_ backend.Refresher = (*Backend)(nil)
-	_ backend.Expirer   = (*Backend)(nil)
-	_ backend.Postponer = (*Backend)(nil)
-	_ backend.Closer    = (*Backend)(nil)
-	_ backend.Resumer   = (*Backend)(nil)
+	_ backend.Backend       = (*Backend)(nil)
+	_ backend.Adjuster      = (*Backend)(nil)
+	_ backend.Refresher     = (*Backend)(nil)
+	_ backend.Expirer       = (*Backend)(nil)
+	_ backend.Postponer     = (*Backend)(nil)
+	_ backend.AliasFollower = (*Backend)(nil)
+	_ backend.Closer        = (*Backend)(nil)
+	_ backend.Resumer       = (*Backend)(nil)
 )
 
 // New returns a backend. It reads the TLS files and does no network I/O.
@@ -97,8 +100,9 @@ func (c Config) Limits() backend.Limits { return limits(c.withDefaults()) }
 func limits(c Config) backend.Limits {
 	const notSupported = "it is not supported by this backend"
 	missing := map[string]string{"DNAME": notSupported, "TLSA": notSupported}
+	whyMissing := c.service() + " only stores " + strings.Join(c.Types, ", ")
 	for _, typ := range allTypes() {
-		missing[typ] = "the other webhook does not store it, according to the setting types"
+		missing[typ] = whyMissing
 	}
 	for _, typ := range c.Types {
 		delete(missing, typ)
@@ -122,6 +126,20 @@ func limits(c Config) backend.Limits {
 // Limits implements backend.Backend.
 func (b *Backend) Limits() backend.Limits { return b.limits }
 
+// Follows implements backend.AliasFollower. Pi-hole only follows a CNAME to its own records. It also has some that it does not list, such
+// as those of DHCP, but not below the domain of a registry.
+func (b *Backend) Follows(target string) bool {
+	last := b.lastListing.Load()
+	if b.config.Provider != "pihole" || last == nil || last.err != nil {
+		return true
+	}
+	_, isListed := slices.BinarySearchFunc(last.sets, target, func(r backend.RRset, name string) int { return strings.Compare(r.Name, name) })
+	return isListed || !suffix.IsPublic(target[strings.LastIndex(target, ".")+1:]) || backend.InZone(target, "home.arpa")
+}
+
+// op returns the name of an operation in errors.
+func (b *Backend) op(name string) string { return b.config.Title() + ": " + name }
+
 // Close implements backend.Closer.
 func (b *Backend) Close() error {
 	b.background.close()
@@ -134,7 +152,7 @@ func (b *Backend) Close() error {
 // Zones returns the zones in the other webhook's domain filter, sorted. The error is Temporary if there is no response yet, and Rejected
 // if the filter does not contain zones.
 func (b *Backend) Zones(ctx context.Context) ([]string, error) {
-	const op = "chain: negotiate"
+	op := b.op("negotiate")
 	b.filters.Changed(allZones) // discards the cached filter
 	f, err := b.filter(ctx)
 	if err != nil {

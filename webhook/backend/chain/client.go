@@ -188,7 +188,7 @@ func contextCause(ctx context.Context, err error) error {
 
 // invalidBody returns the error about a body with unexpected content.
 func invalidBody(body []byte, want string, err error) error {
-	return fmt.Errorf("the other webhook's answer is no %s: %w: %q", want, err, excerpt(body))
+	return fmt.Errorf("the provider's answer is no %s: %w: %q", want, err, excerpt(body))
 }
 
 // decodeEach parses a JSON list of endpoints, or null. It handles one endpoint at a time, so that a long list needs less memory.

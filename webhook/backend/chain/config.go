@@ -41,6 +41,19 @@ func (c Config) Places() []string {
 	return []string{cmp.Or(c.URL, c.Provider)}
 }
 
+// Title returns the DNS service in the words of the user.
+func (c Config) Title() string {
+	return cmp.Or(map[string]string{"pihole": "Pi-hole", "cloudflare": "Cloudflare"}[c.Provider], c.Provider, "chain")
+}
+
+// service returns the subject of a sentence about the DNS service.
+func (c Config) service() string {
+	if c.Provider == "" {
+		return "the provider"
+	}
+	return c.Title()
+}
+
 // Validate reports every invalid setting as a *setting.Error. It does not read files or connect.
 func (c Config) Validate() error {
 	var errs setting.Errors
@@ -78,7 +91,7 @@ func wantURL(s string) string {
 	u, err := url.Parse(s)
 	switch {
 	case s == "" || err != nil:
-		return "must be the URL of the other webhook, " + example + ", or a provider"
+		return "must be the URL of the provider, " + example + ", or a provider"
 	case u.User != nil:
 		return "must not contain a user or password; set username and passwordFile instead"
 	case u.RawQuery != "" || u.Fragment != "":

@@ -94,7 +94,7 @@ func compareKeys(a, b backend.Key) int {
 func (b *Backend) warnOfUnreadable(ctx context.Context, unreadable map[backend.Key]string, last *records) {
 	for _, key := range slices.SortedFunc(maps.Keys(unreadable), compareKeys) {
 		if last == nil || last.unreadable[key] != unreadable[key] {
-			b.log.WarnContext(ctx, "a record of the other webhook cannot be read, so it is skipped and kept unchanged",
+			b.log.WarnContext(ctx, "a record of the provider cannot be read, so it is skipped and kept unchanged",
 				"url", b.config.URL, "name", key.Name, "type", key.Type, "reason", unreadable[key])
 		}
 	}

@@ -132,7 +132,7 @@ func (a *applyCall) decideChange(u *unit, c *backend.Change, current *backend.RR
 	needed, err := backend.Decide(current, *c)
 	switch {
 	case needed && !a.filter.matches(c.Key().Name):
-		return false, refuse(backend.Rejected, errors.New("the other webhook's domain filter excludes the name"))
+		return false, refuse(backend.Rejected, errors.New("the provider's domain filter excludes the name"))
 	case errors.Is(err, backend.ErrConflict) && u.isHalfMade(c, current):
 		return true, nil // the difference comes from our own earlier request
 	case err != nil:

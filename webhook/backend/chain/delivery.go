@@ -56,8 +56,8 @@ const (
 )
 
 var (
-	errLater       = errors.New("the other webhook rejected this change when it was sent alone; a later call tries again")
-	errRejectsAll  = errors.New("not tried alone, because the other webhook rejects every request")
+	errLater       = errors.New("the provider rejected this change when it was sent alone; a later call tries again")
+	errRejectsAll  = errors.New("not tried alone, because the provider rejects every request")
 	errSearchEnded = fmt.Errorf("rejected together with other changes; "+
 		"%d rejected requests did not show which one is invalid, and the next call continues", maxRejections)
 )

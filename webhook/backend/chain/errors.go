@@ -24,7 +24,7 @@ type statusError struct {
 }
 
 func (e *statusError) Error() string {
-	text := fmt.Sprintf("the other webhook answers %d %s", e.status, http.StatusText(e.status))
+	text := fmt.Sprintf("the provider answers %d %s", e.status, http.StatusText(e.status))
 	switch {
 	case e.status >= 300 && e.status < 400:
 		text += fmt.Sprintf(", which leads to %q; set url to where the webhook is", e.location)
@@ -56,7 +56,7 @@ func (s timeoutError) Is(target error) bool { return target == context.DeadlineE
 type stillWriting time.Duration
 
 func (s stillWriting) Error() string {
-	return fmt.Sprintf("no answer to the last changes within %s; no other request is sent until the other webhook has finished them",
+	return fmt.Sprintf("no answer to the last changes within %s; no other request is sent until the provider has finished them",
 		time.Duration(s).Round(time.Millisecond))
 }
 
@@ -72,7 +72,7 @@ type noResponse struct {
 	advice string
 }
 
-func (e *noResponse) Error() string { return "ask the other webhook: " + e.err.Error() + e.advice }
+func (e *noResponse) Error() string { return "ask the provider: " + e.err.Error() + e.advice }
 
 func (e *noResponse) Unwrap() error { return e.err }
 

@@ -60,13 +60,13 @@ func TestKindOf(t *testing.T) {
 // external-dns's own providers only log the reason.
 func TestAnErrorWithoutAReasonPointsToTheProvidersLog(t *testing.T) {
 	for want, e := range map[string]statusError{
-		"the other webhook answers 500 Internal Server Error: the reason is in the log of its container, provider-pdns": {
+		"the provider answers 500 Internal Server Error: the reason is in the log of its container, provider-pdns": {
 			status: 500, provider: "pdns",
 		},
-		"the other webhook answers 500 Internal Server Error: quota": {
+		"the provider answers 500 Internal Server Error: quota": {
 			status: 500, provider: "pdns", text: "quota",
 		},
-		"the other webhook answers 500 Internal Server Error: the reason is in its log": {status: 500},
+		"the provider answers 500 Internal Server Error: the reason is in its log": {status: 500},
 	} {
 		if got := e.Error(); got != want {
 			t.Errorf("%q, want %q", got, want)

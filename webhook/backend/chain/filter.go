@@ -104,9 +104,9 @@ func (f *filter) checkZone(zone string) error {
 	within := func(suffix string) bool { return backend.InZone(zone, strings.TrimPrefix(suffix, ".")) }
 	switch {
 	case len(f.include) > 0 && !slices.ContainsFunc(f.include, within):
-		return fmt.Errorf("the other webhook does not serve the zone, only %s", strings.Join(f.include, ", "))
+		return fmt.Errorf("the provider does not serve the zone, only %s", strings.Join(f.include, ", "))
 	case slices.ContainsFunc(f.exclude, func(suffix string) bool { return isWithin(zone, suffix) }):
-		return fmt.Errorf("the other webhook does not serve the zone: it excludes %s", strings.Join(f.exclude, ", "))
+		return fmt.Errorf("the provider does not serve the zone: it excludes %s", strings.Join(f.exclude, ", "))
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (b *Backend) Refresh(ctx context.Context, zone string, _ []backend.Key) err
 
 // listSince returns the records of a zone. See recentListing for since.
 func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) ([]backend.RRset, error) {
-	const op = "chain: list"
+	op := b.op("list")
 	if ctx.Err() != nil {
 		return nil, &backend.Error{Kind: backend.Temporary, Op: op, Zone: zone, Err: context.Cause(ctx)}
 	}

@@ -29,7 +29,7 @@ const (
 	checksPerTimeout = 20
 )
 
-var errNotListed = errors.New("the other webhook has accepted the change, but its records do not show it. See its log. " +
+var errNotListed = errors.New("the provider has accepted the change, but its records do not show it. See its log. " +
 	"If it does not support the record type, set types")
 
 // send sends the writes of the named units (changes that are made together), and compares all pending units with the new listing. It does

@@ -65,10 +65,10 @@ func (w *Watcher) compareDefaultClass(ctx context.Context) error {
 	if f == nil {
 		return errOutdated
 	}
-	current, _, err := f.readAll(ctx)
+	current, err := f.readAll(ctx)
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
-	if err == nil && defaultClass(current) != defaultClass(w.store.objects[ingressClasses]) {
+	if err == nil && defaultClass(current.objects) != defaultClass(w.store.objects[ingressClasses]) {
 		return errOutdated
 	}
 	return err

@@ -21,6 +21,7 @@ type feed struct {
 	apiHealth *apiHealth
 	log       *slog.Logger
 
+	seen     versions
 	kindName atomic.Pointer[string] // as in manifests; nil until an object has been requested
 
 	stop func() // ends run, and waits until it has returned
@@ -42,27 +43,42 @@ func (f *feed) readOne(ctx context.Context, k key) (object, error) {
 	return o, err
 }
 
-// readAll requests all objects, and returns them with the version of the list.
-func (f *feed) readAll(ctx context.Context) (objects map[key]object, version string, err error) {
-	objects = map[key]object{}
-	version, err = f.api.List(ctx, f.path(f.version), nil, func(read decode) error {
-		k, o, err := f.readObject(f.reader, read)
-		if err == nil {
-			objects[k] = o
+// listed has all objects of a resource.
+type listed struct {
+	objects  map[key]object
+	versions map[key]Version // nil for objects without claims
+	version  string          // of the list
+}
+
+// readAll requests all objects.
+func (f *feed) readAll(ctx context.Context) (all listed, err error) {
+	all.objects = map[key]object{}
+	if f.hasClaims() {
+		all.versions = map[key]Version{}
+	}
+	all.version, err = f.api.List(ctx, f.path(f.version), nil, func(read decode) error {
+		m, o, err := f.readObject(f.reader, read)
+		if err != nil {
+			return err
 		}
-		return err
+		k := m.key()
+		if all.objects[k] = o; all.versions != nil {
+			all.versions[k] = m.Version
+		}
+		return nil
 	})
-	return objects, version, err
+	return all, err
 }
 
 func (f *feed) list(ctx context.Context) (string, error) {
-	objects, version, err := f.readAll(ctx)
+	all, err := f.readAll(ctx)
 	if err != nil {
 		return "", err
 	}
-	f.store.replace(f.resource, objects)
+	f.store.replace(f.resource, all.objects)
+	f.seen.replace(all.versions)
 	f.store.events.Add(1)
-	return version, nil
+	return all.version, nil
 }
 
 func (f *feed) watch(ctx context.Context, version string, opened func()) (string, error) {
@@ -74,14 +90,16 @@ func (f *feed) watch(ctx context.Context, version string, opened func()) (string
 	}
 	return f.api.Watch(ctx, f.path(f.version), nil, version, connected, func(eventType string, read decode) {
 		defer f.store.events.Add(1)
-		k, o, err := f.readObject(f.reader, read)
-		switch {
+		m, o, err := f.readObject(f.reader, read)
+		switch k := m.key(); {
 		case err != nil:
 			f.log.Warn("unreadable change", "resource", f.id(), "error", err)
 		case eventType == "DELETED":
 			f.store.delete(f.resource, k)
+			f.seen.set(k, Version{})
 		default:
 			f.store.put(f.resource, k, o)
+			f.seen.set(k, m.Version)
 		}
 	})
 }
@@ -129,7 +147,7 @@ func (f *feed) report(state State, reason string) {
 
 // readObject converts an API object to what the store keeps. If a field has the wrong type, the object keeps its name and labels, requests
 // no host, and has the error in Unknown.
-func (r *resource) readObject(rd *reader, read decode) (key, object, error) {
+func (r *resource) readObject(rd *reader, read decode) (meta, object, error) {
 	m, o, err := r.read(rd, read)
 	if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && m.Name != "" {
 		broken := rd.baseClaim(r.kind, &m)
@@ -137,5 +155,5 @@ func (r *resource) readObject(rd *reader, read decode) (key, object, error) {
 		o = standalone{broken}
 		err = nil
 	}
-	return m.key(), o, err
+	return m, o, err
 }

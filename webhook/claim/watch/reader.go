@@ -63,6 +63,7 @@ func newReader(keep Keep, prefix string) *reader {
 
 // meta contains the metadata that this package needs.
 type meta struct {
+	Version
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
 	UID               string            `json:"uid"`

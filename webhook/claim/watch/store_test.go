@@ -113,7 +113,8 @@ var related = []struct{ id, object string }{
 func testReader() *reader { return newReader(Keep{}, "") }
 
 func readJSON(r *resource, text string) (key, object, error) {
-	return r.readObject(testReader(), func(into any) error { return json.Unmarshal([]byte(text), into) })
+	m, o, err := r.readObject(testReader(), func(into any) error { return json.Unmarshal([]byte(text), into) })
+	return m.key(), o, err
 }
 
 // TestClaimsDoNotDependOnTheOrderOfChanges checks that the claims are those of the remaining objects, in whatever order changes arrive.

@@ -102,7 +102,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 // confirm shows the names, asks, and releases them.
 func (c *command) confirm(ctx context.Context, listed listing, stdin io.Reader, stdout io.Writer) error {
 	listed.print(stdout)
-	store, err := c.openLease(ctx, listed.Lease)
+	store, err := c.openStore(ctx, listed)
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ const pollInterval = time.Second
 
 // release confirms the names that are still listed for the same grounds, and waits until the webhook has released them. If they do not all
 // fit into the Lease, it adds more whenever the webhook has made room.
-func (c *command) release(ctx context.Context, store *lease, agreed listing, stdout io.Writer) error {
+func (c *command) release(ctx context.Context, store store, agreed listing, stdout io.Writer) error {
 	start := time.Now()
 	deadline := start.Add(c.Timeout)
 	isStored := map[view.NameInView]bool{}
@@ -187,9 +187,9 @@ func (c *command) release(ctx context.Context, store *lease, agreed listing, std
 			fmt.Fprintf(stdout, "The webhook has released %s.\n", preview.Counted(len(isStored), "change", "changes"))
 			return nil
 		case time.Now().After(deadline) || sleep.For(ctx, pollInterval) != nil: // the leader may change, so errors are retried
-			return errors.Join(err, fmt.Errorf("%d of %d changes are confirmed in Lease %s, but the webhook has not released them all yet. "+
+			return errors.Join(err, fmt.Errorf("%d of %d changes are confirmed in %s, but the webhook has not released them all yet. "+
 				"It does that in external-dns's next synchronization. Run this command again to see what is left",
-				len(isStored), len(agreed.all()), store.name))
+				len(isStored), len(agreed.all()), store))
 		}
 	}
 }

@@ -62,7 +62,8 @@ func userOf(ctx context.Context, api *rest.Config) string {
 	return review.Status.UserInfo.Username
 }
 
-// addAsManyAsFit confirms the first names, and returns them.
+func (l *lease) String() string { return "Lease " + l.name }
+
 func (l *lease) addAsManyAsFit(ctx context.Context, names []status.Name, seenAt time.Time) (added []status.Name, _ error) {
 	for ; len(names) > 0; names = names[:len(names)/2] {
 		if err := l.Add(ctx, l.user, confirmation.Of(names, seenAt)); !errors.Is(err, confirmation.ErrFull) {

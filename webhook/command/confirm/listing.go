@@ -32,6 +32,8 @@ type listing struct {
 	Waiting []status.Name `json:"waiting,omitempty"` // their deletion needs no confirmation now, but further deletions could block it
 	SeenAt  time.Time     `json:"seenAt,omitzero"`   // see view.Confirmation
 	Delayed []string      `json:"delayed,omitempty"` // see view.Health
+
+	TakesConfirmations bool `json:"takesConfirmations,omitempty"` // see view.Health
 }
 
 // all returns the names that can be confirmed.
@@ -126,6 +128,7 @@ func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.
 			names.SecondsBehind = unknownAge
 		}
 		l.Lease, l.Delayed, l.SecondsBehind = names.Health.Lease, names.Health.Delayed, max(l.SecondsBehind, names.SecondsBehind)
+		l.TakesConfirmations = names.Health.TakesConfirmations
 		for _, n := range names.Names {
 			l.SeenAt = slices.MaxFunc([]time.Time{l.SeenAt, names.At, n.GroundsSince}, time.Time.Compare)
 			if n.Situation == status.Suspicious || n.DeletionBlocked || n.Yielded {

@@ -8,25 +8,20 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
-	"net/http"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/term"
 
-	"github.com/spokedns/spokedns/internal/httpserver"
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/dryrun"
 	"github.com/spokedns/spokedns/webhook/dryrun/answer"
 	"github.com/spokedns/spokedns/webhook/dryrun/manifest"
-	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/server/commandline"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -43,6 +38,10 @@ type session struct {
 	nameServers *dryrun.NameServers
 	manifests   *manifest.Files
 	rules       *manifest.Files // nil without a configuration file
+
+	serversByView    atomic.Pointer[map[string]nameServer] // for the page
+	newConfirmations chan []view.Confirmation
+	confirmations    []view.Confirmation // those that have not had their effect yet
 
 	table        *Table              // the most recent table
 	rulesApplied bool                // changed rules are in use, and the screen does not show their effect yet
@@ -63,7 +62,8 @@ func start(
 ) (*session, error) {
 	s := &session{
 		invocation: in, log: slog.New(slog.DiscardHandler), screen: screen, errors: map[string][]string{},
-		manifests: manifest.Follow(opts.File...), input: manifest.Input{Paths: opts.File, Exclude: in.Config, Address: opts.Address},
+		newConfirmations: make(chan []view.Confirmation, 1),
+		manifests:        manifest.Follow(opts.File...), input: manifest.Input{Paths: opts.File, Exclude: in.Config, Address: opts.Address},
 	}
 	if slices.Contains(opts.File, "-") {
 		text, err := manifest.ReadAll(stdin)
@@ -117,6 +117,7 @@ func (s *session) follow(ctx context.Context) {
 		started := time.Now()
 		wait := fileInterval
 		s.reloadChangedFiles(ctx)
+		s.applyConfirmations()
 		if !s.settled() {
 			table, err := s.update(ctx)
 			unprintedUpdates++
@@ -144,6 +145,15 @@ func (s *session) reloadChangedFiles(ctx context.Context) {
 		s.printErrors("rules", lines(err)...)
 		s.rulesApplied = err == nil
 	}
+}
+
+func (s *session) applyConfirmations() {
+	select {
+	case names := <-s.newConfirmations:
+		s.confirmations = append(s.confirmations, names...)
+	default:
+	}
+	s.confirmations = s.Current().Provider().UseConfirmations(s.confirmations)
 }
 
 // settled reports whether external-dns has processed all objects and rules.
@@ -191,6 +201,11 @@ func (s *session) update(ctx context.Context) (*Table, error) {
 	if err := s.nameServers.Update(s.Session); err != nil {
 		return nil, err
 	}
+	servers := map[string]nameServer{}
+	for i, v := range s.Configuration().Views {
+		servers[v.Name] = nameServer(s.nameServers.Address(i))
+	}
+	s.serversByView.Store(&servers)
 	return s.query(ctx)
 }
 
@@ -310,42 +325,4 @@ func (s *session) printQueries() {
 		fmt.Fprintf(s.screen.Writer, "  %-10s %s +short %s    # %s\n", title, s.nameServers.Dig(i), example, v)
 		title = ""
 	}
-}
-
-// servePage serves the web page with all names until ctx ends. If the port is in use, it uses another one.
-func (s *session) servePage(ctx context.Context, at netip.AddrPort) (address string, err error) {
-	var lc net.ListenConfig
-	listener, err := lc.Listen(ctx, "tcp", at.String())
-	if errors.Is(err, syscall.EADDRINUSE) {
-		listener, err = lc.Listen(ctx, "tcp", netip.AddrPortFrom(at.Addr(), 0).String())
-		if err == nil {
-			fmt.Fprintf(s.screen, "  Port %d is already in use. The page of all names is at %s instead.\n", at.Port(), listener.Addr())
-		}
-	}
-	if err != nil {
-		return "", fmt.Errorf("--pages=%s: %w", at, err)
-	}
-
-	source := func() page.Source {
-		current := s.PageSource()
-		objects, _ := current.(page.Objects)
-		return synchronized{current, objects}
-	}
-	server := httpserver.New(page.Handler(source, s.invocation.ProgramVersion), s.log)
-	context.AfterFunc(ctx, func() { server.Close() })
-	go func() { _ = server.Serve(listener) }()
-	return listener.Addr().String(), nil
-}
-
-// synchronized is a page.Source that reports a recent request of external-dns, because external-dns runs in this process.
-type synchronized struct {
-	page.Source
-	page.Objects
-}
-
-// Health implements page.Source.
-func (s synchronized) Health() view.Health {
-	h := s.Source.Health()
-	h.Calls = []view.Call{{Name: "records", At: time.Now(), Status: http.StatusOK}}
-	return h
 }

@@ -62,7 +62,6 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 		}
 	}
 
-	kind := z.View.Backend.Kind
 	asIdentity := ""
 	if z.hosting.Identity != "" {
 		asIdentity = "as " + z.hosting.Identity + ": "
@@ -71,7 +70,7 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 		z.add(failed, "access", asIdentity+listErr.Error(), backendkind.Advice(z.View, z.zone, listErr))
 		return false
 	}
-	z.add(passed, "access", asIdentity+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
+	z.add(passed, "access", asIdentity+z.View.Backend.Title()+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
 	z.checkPrimaries("access")
 	return true
 }

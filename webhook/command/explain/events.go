@@ -19,19 +19,10 @@ import (
 )
 
 // explainFromEvents prints what the webhook has reported on an object. It only needs the permission to list the Events of its namespace.
-func (e *explanation) explainFromEvents(ctx context.Context, object claim.Ref, to io.Writer) error {
-	cluster, err := e.API()
-	if err != nil {
-		return err
-	}
-	api, err := listwatch.New(cluster)
-	if err != nil {
-		return err
-	}
-
+func explainFromEvents(ctx context.Context, api *listwatch.Client, object claim.Ref, to io.Writer) error {
 	var events []corev1.Event
 	query := url.Values{"fieldSelector": {"source=spokedns-webhook,involvedObject.name=" + object.Name}}
-	_, err = api.List(ctx, "/api/v1/namespaces/"+url.PathEscape(object.Namespace)+"/events", query, func(read listwatch.Decode) error {
+	_, err := api.List(ctx, "/api/v1/namespaces/"+url.PathEscape(object.Namespace)+"/events", query, func(read listwatch.Decode) error {
 		var event corev1.Event
 		err := read(&event)
 		if claim.KindOf(event.InvolvedObject.Kind) == claim.KindOfAlias(object.Kind) {

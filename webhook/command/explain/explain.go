@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,8 +33,8 @@ and the reasons.
 The first runs in the webhook's pod, with kubectl exec. If that fails, it needs
 permission to get pods/proxy and the webhook's Lease, and an API server that can
 reach the pod. The last waits until DNS returns what the object specifies now,
-and fails with the reason if it does not. Without these permissions, an object
-is explained from its Events. As with kubectl, -n can also be the namespace of
+and fails with the reason if it does not. Without these permissions, it reads
+the DNSNames of your namespace. As with kubectl, -n can also be the namespace of
 the object, as in ingress/front -n shop.`
 
 // explanation contains the flags and arguments of the command.
@@ -69,19 +70,23 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 
 	webhookPod := e.locate(ctx, version, object, stderr)
 	defer e.printDNSRecords(ctx, webhookPod, stdout)
-	text, err := repeat(ctx, e.Wait, func(remaining time.Duration) ([]byte, error) {
-		return e.Ask(ctx, pod.Query{
-			Args: []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + remaining.String()},
-			Run:  func(client *pages.Client) ([]byte, error) { return e.explain(ctx, client, object) },
-			Wait: remaining,
-		})
-	})
-	if listwatch.Refused(err, http.StatusForbidden) {
-		if object.Namespace == "" || e.Output != "text" || e.Wait > 0 {
-			return fmt.Errorf("%w. Without this permission, only name your object, such as ingress/NAMESPACE/NAME, to get its Events", err)
+	var team *teamView // set once the user turns out not to be allowed to ask the webhook
+	text, err := repeat(ctx, e.Wait, func(remaining time.Duration) (text []byte, err error) {
+		if team == nil {
+			text, err = e.Ask(ctx, pod.Query{
+				Args: []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + remaining.String()},
+				Run:  func(client *pages.Client) ([]byte, error) { return e.explain(ctx, client, object) },
+				Wait: remaining,
+			})
+			if e.URL != "" || !listwatch.Refused(err, http.StatusForbidden) {
+				return text, err
+			}
+			if team, err = e.newTeamView(object, err); err != nil {
+				return nil, err
+			}
 		}
-		return e.explainFromEvents(ctx, object, stdout)
-	}
+		return team.explain(ctx)
+	})
 	_, writeErr := stdout.Write(text)
 	return cmp.Or(writeErr, err)
 }
@@ -114,6 +119,12 @@ func parseSubject(name string) (claim.Ref, error) {
 	return object, nil
 }
 
+// explainedHost is the explanation of a host, and its JSON.
+type explainedHost struct {
+	page.Explanation
+	json []byte
+}
+
 // explain returns the output for the name, or for all names of an object.
 func (e *explanation) explain(ctx context.Context, client *pages.Client, object claim.Ref) ([]byte, error) {
 	requested := page.Hosts{Object: object, Hosts: []string{e.Name}}
@@ -122,41 +133,42 @@ func (e *explanation) explain(ctx context.Context, client *pages.Client, object 
 			return nil, err
 		}
 	}
-	return e.askAboutHosts(ctx, client, requested)
+	query := url.Values{}
+	if e.Wait > 0 {
+		query.Set("nameServers", "true")
+	}
+	all := make([]explainedHost, len(requested.Hosts))
+	for i, host := range requested.Hosts {
+		var err error
+		if all[i].json, err = client.Get(ctx, &all[i].Explanation, query, "names", url.PathEscape(host)); err != nil {
+			return nil, err
+		}
+	}
+	return e.combine(requested, all)
 }
 
-// askAboutHosts requests the explanation of each host, and combines the responses. With --wait, a missing name is an error, too.
-func (e *explanation) askAboutHosts(ctx context.Context, client *pages.Client, requested page.Hosts) ([]byte, error) {
+// combine returns the output for the explanations of the requested hosts. With --wait, a missing name is an error, too.
+func (e *explanation) combine(requested page.Hosts, all []explainedHost) ([]byte, error) {
 	var out bytes.Buffer
 	var missing []string
 	excluded := false
-	for _, host := range requested.Hosts {
-		var explained page.Explanation
-		query := url.Values{}
-		if e.Wait > 0 {
-			query.Set("nameServers", "true")
-		}
-		body, err := client.Get(ctx, &explained, query, "names", url.PathEscape(host))
-		if err != nil {
-			return nil, err
-		}
-		missing = append(missing, explained.Missing()...)
-		missing = append(missing, explained.Denied(requested.Object)...)
-		excluded = excluded || len(explained.Excluded()) > 0
+	for _, name := range all {
+		missing = slices.Concat(missing, name.Missing(), name.Denied(requested.Object))
+		excluded = excluded || len(name.Excluded()) > 0
 		if e.Output == "json" {
-			out.Write(body)
+			out.Write(name.json)
 			continue
 		}
-		for _, denial := range explained.Denied(requested.Object) { // the name itself may be published, for another object
-			fmt.Fprintf(&out, "%s may not use %s in %s\n", requested.Object, page.Plain(host), page.Plain(denial))
+		for _, denial := range name.Denied(requested.Object) { // the name itself may be published, for another object
+			fmt.Fprintf(&out, "%s may not use %s in %s\n", requested.Object, page.Plain(name.Host), page.Plain(denial))
 		}
-		if err := explained.Text(&out); err != nil {
+		if err := name.Text(&out); err != nil {
 			return nil, err
 		}
 	}
 	for _, host := range requested.Outside {
 		if e.Output == "text" {
-			fmt.Fprintf(&out, "\n%s is in no zone of the views, so this webhook does not support it\n", host)
+			fmt.Fprintf(&out, "\n%s is in no zone of the views, so this webhook does not support it\n", page.Plain(host))
 		}
 	}
 
@@ -166,6 +178,10 @@ func (e *explanation) askAboutHosts(ctx context.Context, client *pages.Client, r
 	case excluded:
 		return out.Bytes(), fmt.Errorf("%w: %s", errExcluded, why)
 	default:
-		return out.Bytes(), fmt.Errorf("not published within %s: %s", e.Wait, why)
+		return out.Bytes(), e.notInTime(why)
 	}
+}
+
+func (e *explanation) notInTime(why string) error {
+	return fmt.Errorf("not published within %s: %s", e.Wait, why)
 }

@@ -31,7 +31,7 @@ func (c columns) header() []string {
 }
 
 func (c columns) cells(i *item, now time.Time) []string {
-	object, state, age, why := none, i.StateText(), unknown, i.Why
+	object, state, age, why := none, i.StateText(), "-", i.Why
 	if i.Object.Kind != "" {
 		object = strings.Replace(i.Object.Kind, "crd", "dnsendpoint", 1) + "/" + i.Object.Name // as kubectl accepts it
 	}
@@ -49,7 +49,7 @@ func (c columns) cells(i *item, now time.Time) []string {
 		why, _ = page.CutAdvice(why)
 	}
 	answer := func(view string) string { return c.answer(i.In(view)) }
-	return c.arrange(cmp.Or(i.Object.Namespace, none), cmp.Or(i.Host, none), object, i.Webhook, answer, state, age, why)
+	return c.arrange(cmp.Or(i.Object.Namespace, none), cmp.Or(i.Host, i.Intended, none), object, i.Webhook, answer, state, age, why)
 }
 
 // arrange returns the cells of a line in their order, without those of hidden columns.
@@ -74,6 +74,11 @@ func (c columns) answer(v *status.RowView) string {
 		return none
 	case v.RecordsUnknown:
 		return unknown
+	case v.State == status.Unresolvable && !c.isWide:
+		return none
+	case v.Wildcard != nil:
+		separator := map[bool]string{true: " "}[c.isWide]
+		return c.answer(&status.RowView{State: v.State, Records: v.Wildcard.Records}) + separator + "(wildcard)"
 	}
 	var values []string
 	for _, r := range v.Records {

@@ -44,16 +44,14 @@ func (w *webhooks) rowsOrDNSNames(stderr io.Writer) source {
 
 func readDNSNames(ctx context.Context, api *listwatch.Client, wanted selection) (all listing, _ error) {
 	query, byRelease := status.Query{Text: strings.ToLower(wanted.part)}, map[string][]status.Row{}
-	_, err := api.List(ctx, v1alpha1.Path(wanted.namespace), nil, func(decode listwatch.Decode) error {
-		var o v1alpha1.DNSName
-		err := decode(&o)
-		if row, release := dnsnames.RowOf(&o), o.Labels[v1alpha1.ReleaseLabel]; query.Selects(&row) {
+	stored, err := dnsnames.Read(ctx, api, wanted.namespace)
+	if err != nil {
+		return all, err
+	}
+	for _, o := range stored {
+		if row, release := dnsnames.RowOf(o), o.Labels[v1alpha1.ReleaseLabel]; query.Selects(&row) {
 			byRelease[release] = append(byRelease[release], row)
 		}
-		return err
-	})
-	if err != nil {
-		return all, fmt.Errorf("read DNSNames: %w", err)
 	}
 	for _, release := range slices.Sorted(maps.Keys(byRelease)) {
 		var webhook string

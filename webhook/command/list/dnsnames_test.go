@@ -40,8 +40,8 @@ func TestATeamGetsItsDNSNames(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const held = "api.example.org ingress/web dns/a <unknown> held <unknown> paused"
-	const published = "www.example.org ingress/web dns/a 10.0.0.1 published <unknown>"
+	const held = "api.example.org ingress/web dns/a <unknown> held - paused"
+	const published = "www.example.org ingress/web dns/a 10.0.0.1 published -"
 	for flag, want := range map[string]string{"--namespace=shop": held + " " + published, "--problems": held, "WWW": published} {
 		out, note, err := listed(t, "--kubeconfig="+kubeconfig, "--no-headers", flag)
 		if got := strings.Join(strings.Fields(out), " "); err != nil || got != want || !strings.Contains(note, "last states") {

@@ -15,6 +15,8 @@ import (
 	"github.com/spokedns/spokedns/internal/plaintext"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/webhook/command/internal/pod"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/status/report"
 )
 
 const about = `List host names: a row for each name of each object, with the answer of each
@@ -27,7 +29,7 @@ view, its state, and the reason if it is not well.
 It asks every webhook in the cluster, with the permissions that explain needs.
 Without them, it prints the DNSNames of your namespace.
 AGE is the time since the state has begun, or since the records of a published
-name have changed. It is unknown if that was before the webhook started.`
+name have changed. It is "-" if that was before the webhook started.`
 
 // flags are those of the command.
 type flags struct {
@@ -104,6 +106,9 @@ func (f *flags) show(ctx context.Context, from source, wanted selection, stdout,
 	if len(shown.items) == 0 && out.isTable() {
 		fmt.Fprintln(stderr, f.nothingFound(wanted.namespace))
 	}
+	if f.Problems && out.isTable() {
+		noteOutside(all.items, stderr)
+	}
 	if f.Watch {
 		w := watch{from: from, wanted: wanted, onlyProblems: f.Problems, out: out, stderr: stderr}
 		return w.run(ctx, all.items, readErr)
@@ -112,6 +117,19 @@ func (f *flags) show(ctx context.Context, from source, wanted selection, stdout,
 		return errors.Join(errors.New("the list is incomplete"), readErr)
 	}
 	return nil
+}
+
+// noteOutside names the hosts that are in no zone, and have no problem, because another installation may have their zone.
+func noteOutside(items []item, to io.Writer) {
+	var hosts []string
+	for i := range items {
+		if row := &items[i]; row.State == status.Outside && !row.IsProblem {
+			hosts = append(hosts, row.Host)
+		}
+	}
+	if hosts != nil {
+		fmt.Fprintln(to, plaintext.Line("In no zone, which may be intended: "+report.ListHosts(slices.Compact(hosts))))
+	}
 }
 
 func (f *flags) nothingFound(namespace string) string {

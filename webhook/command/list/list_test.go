@@ -89,14 +89,14 @@ func hostsIn(table string) string {
 func TestTheTable(t *testing.T) {
 	url := urlOf(t, pagetest.Site(time.Now()))
 	for args, want := range map[string]string{
-		"-n ops": `NAME                OBJECT          PUBLIC   INTERNAL    STATE       AGE         REASON
-admin.example.org   ingress/admin   <none>   10.20.0.7   published   <unknown>
+		"-n ops": `NAME                OBJECT          PUBLIC   INTERNAL    STATE       AGE   REASON
+admin.example.org   ingress/admin   <none>   10.20.0.7   published   -
 `,
-		"-n ops --no-headers -o wide": "admin.example.org   ingress/admin   <none> (excluded by a rule)   A 10.20.0.7   published   <unknown>\n",
+		"-n ops --no-headers -o wide": "admin.example.org   ingress/admin   <none> (excluded by a rule)   A 10.20.0.7   published   -\n",
 		"www": `NAMESPACE   NAME              OBJECT          PUBLIC         INTERNAL              STATE       AGE   REASON
 shop        www.example.org   ingress/front   203.0.113.10   10.20.0.4,10.21.0.4   published   26h
 `,
-		"-n blog --no-headers": "blog.exmaple.org   ingress/web   <none>   <none>   in no zone   <unknown>   " +
+		"-n blog --no-headers": "blog.exmaple.org   ingress/web   <none>   <none>   in no zone   -   " +
 			"it is in none of the zones: example.net, example.org; did you mean blog.example.org?\n",
 	} {
 		got, stderr, err := listed(t, append(strings.Fields(args), url)...)

@@ -45,7 +45,7 @@ func TestAWatchPrintsEachChangeOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got strings.Builder
-			for line := range strings.Lines(strings.NewReplacer(none, "", unknown, "").Replace(out.String())) {
+			for line := range strings.Lines(strings.NewReplacer(none, "", " -", "").Replace(out.String())) {
 				got.WriteString(strings.Join(strings.Fields(line), " ") + "\n")
 			}
 			if diff := cmp.Diff(want, got.String()); diff != "" {

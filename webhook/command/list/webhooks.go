@@ -112,6 +112,7 @@ func (s selection) query() url.Values {
 	query := url.Values{"namespace": {s.namespace}, "q": {s.part}}
 	if s.onlyProblems {
 		query.Set("state", string(status.WithProblem))
+		query.Set("orOutside", "true")
 	}
 	return query
 }

@@ -82,17 +82,26 @@ func (s *Server) Serve() error {
 	return nil
 }
 
-// Ask returns the values with which a server answers a query, or the target of a CNAME that it cannot resolve.
-func Ask(ctx context.Context, at netip.AddrPort, name, typ string) (values []string, err error) {
+// Query returns the answer section of a server's response.
+func Query(ctx context.Context, at netip.AddrPort, name, typ string) ([]dns.RR, error) {
 	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(math.MaxUint16, dnssecOK)
 	r, _, err := (&dns.Client{}).ExchangeContext(ctx, q, at.String())
 	if err != nil {
 		return nil, err
 	}
+	return r.Answer, nil
+}
+
+// Ask returns the values with which a server answers a query, or the target of a CNAME that it cannot resolve.
+func Ask(ctx context.Context, at netip.AddrPort, name, typ string) (values []string, err error) {
+	records, err := Query(ctx, at, name, typ)
+	if err != nil {
+		return nil, err
+	}
 	alias := ""
-	for _, rr := range r.Answer {
+	for _, rr := range records {
 		value := strings.TrimPrefix(rr.String(), rr.Header().String())
-		if rr.Header().Rrtype == q.Question[0].Qtype {
+		if rr.Header().Rrtype == dns.StringToType[typ] {
 			values = append(values, value)
 		} else {
 			alias = strings.TrimSuffix(value, ".")

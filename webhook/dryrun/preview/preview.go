@@ -90,6 +90,7 @@ type View struct {
 	Name    string   `json:"name"`
 	Zones   []string `json:"zones"`
 	Backend string   `json:"backend"`
+	Service string   `json:"-"`                // the backend in the words of the user; "": Backend
 	Empty   bool     `json:"empty,omitempty"`  // the zones were not read, but assumed to be empty
 	Public  bool     `json:"public,omitempty"` // the view has "addresses: public", or its DNS service is public
 	Names   []Name   `json:"names"`

@@ -36,7 +36,7 @@ func (p *Plan) text(to io.Writer, all bool) error {
 
 // writeView writes the heading and the names of a view.
 func (p *Plan) writeView(b *strings.Builder, v *View, all bool) {
-	source := " in " + v.Backend
+	source := " in " + cmp.Or(v.Service, v.Backend)
 	if v.Empty {
 		source = ", taken to be empty"
 	}

@@ -39,7 +39,7 @@ func (p *Plan) PrivateAddresses(v *View, advice string) (warnings, notes []strin
 		n := &v.Names[i]
 		address := firstPrivate(n.After)
 		switch _, isAssumed := p.Placeholders.Lookup(address); {
-		case n.State != status.Published || address == "":
+		case !n.State.IsWritten() || address == "":
 		case isAssumed:
 			assumed = append(assumed, n.Host)
 		default:

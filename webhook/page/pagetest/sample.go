@@ -3,10 +3,8 @@ package pagetest
 
 import (
 	"context"
-	"io"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -14,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/history"
+	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
 // Source is a page.Source with fixed data.
@@ -48,6 +47,7 @@ func rowOf(names []status.Name) (row status.Row) {
 	for i := range names {
 		row.Views = append(row.Views, status.RowView{
 			View: names[i].View, Zone: names[i].Zone, State: names[i].State, Records: names[i].Records, RecordsUnknown: names[i].RecordsUnknown,
+			Wildcard: names[i].Wildcard,
 		})
 	}
 	row.State = status.MostUrgent(row.Views)
@@ -82,10 +82,15 @@ func (s *Source) Health() view.Health { return s.Is }
 // Zones implements page.Source.
 func (s *Source) Zones() []string { return s.Served }
 
-// WriteZones implements page.Source.
-func (s *Source) WriteZones(w io.Writer) error {
-	_, err := io.WriteString(w, strings.Join(s.Served, "\n")+"\n")
-	return err
+// ZoneTable implements page.Source.
+func (s *Source) ZoneTable() (t zones.Table) {
+	for _, zone := range s.Served {
+		t.Rows = append(t.Rows, zones.TableRow{
+			View: "internal", Zone: zone, State: "unreachable since 2026-11-21 02:52:10 UTC", From: "configuration",
+			Reason: "connect to 10.0.0.53:2379: connection refused",
+		})
+	}
+	return t
 }
 
 // All returns the page of all names.

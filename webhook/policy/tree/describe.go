@@ -26,7 +26,7 @@ type Failure struct {
 
 // Describe returns the Description for a name.
 func Describe(n *Node, question Question) Description {
-	d := describer{query: query{Question: question}}
+	d := describer{query: query{Question: question}, inUse: []*Node{n}}
 	if _, from := n.narrowest(d.query); from != everyMember {
 		d.from = from
 	}
@@ -43,6 +43,7 @@ type describer struct {
 	parts    []string
 	seen     []*Node
 	failures []Failure
+	inUse    []*Node // the members that the answer can come from
 }
 
 func (d *describer) fail(n *Node, text string) {
@@ -84,9 +85,17 @@ func (d *describer) members(n *Node) (parts []string) {
 		}
 		preferred = c.preferredTo(n, used)
 	}
+	isInUse := slices.Contains(d.inUse, n)
+	if isInUse {
+		d.inUse = append(d.inUse, used...)
+	}
 	for _, m := range n.members {
 		v, isUsed := m.asMember(d.query), slices.Contains(used, m)
-		text := m.name + " " + stateOf(m, &v, isUsed, d.isServedBy(&v))
+		state := stateOf(m, &v, isUsed, d.isServedBy(&v))
+		if address, isChosen := strings.CutPrefix(state, isUsedText); isChosen && !isInUse {
+			state = "would be used" + address
+		}
+		text := m.name + " " + state
 		if n.isChoice() || !m.works() {
 			parts = append(parts, text)
 		}
@@ -97,6 +106,8 @@ func (d *describer) members(n *Node) (parts []string) {
 	}
 	return parts
 }
+
+const isUsedText = "is used"
 
 // stateOf returns the state of a member, which has a value for the name.
 func stateOf(m *Node, v *Value, isUsed, serves bool) string {
@@ -116,7 +127,7 @@ func stateOf(m *Node, v *Value, isUsed, serves bool) string {
 	case isUsed && !serves:
 		return "has no address that the view allows (" + v.String() + ")"
 	case isUsed:
-		return "is used (" + v.String() + ")"
+		return isUsedText + " (" + v.String() + ")"
 	case m.state == health.Recovering:
 		return "works again, and can be used from " + m.returnsAt.UTC().Format("15:04:05 UTC")
 	}

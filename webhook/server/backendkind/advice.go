@@ -116,7 +116,7 @@ func adviceForBackend(v config.View, cause Cause) string {
 	if v.Backend.Kind != "chain" {
 		return ""
 	}
-	other := "the other webhook"
+	other := "the provider"
 	if provider := ProviderOf(v.Backend.Settings); provider != "" {
 		other = "container provider-" + provider
 	} else if UsesSidecar(v.Backend.Settings) {

@@ -104,7 +104,7 @@ func TestAdviceForTheTextOfAnError(t *testing.T) {
 		{withoutKey, backend.Denied, "refused by ns:53 (REFUSED): it does not allow anybody without a key to update this", "set tsig"},
 		{"chain: {provider: cloudflare}", backend.Temporary, "answers 500 Internal Server Error", "log of container provider-cloudflare"},
 		{"chain: {provider: pdns}", backend.Temporary, "no answer within 30s", "log of container provider-pdns"},
-		{`chain: {url: "http://remote"}`, backend.Temporary, "answers 502 Bad Gateway", "log of the other webhook"},
+		{`chain: {url: "http://remote"}`, backend.Temporary, "answers 502 Bad Gateway", "log of the provider"},
 		{`chain: {url: "http://remote"}`, backend.Temporary, "no answer within 30s", "firewalls"},
 		{cloud, backend.Temporary, "throttled: the account's requests per second are used up until the timeout", "limits the requests"},
 		{cloud, backend.Temporary, "ServiceUnavailable: try again", "check its status"},

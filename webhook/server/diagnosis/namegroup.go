@@ -51,6 +51,8 @@ func (g *nameGroup) reason() report.Reason {
 		return report.Refused
 	case status.LeftAlone:
 		return report.LeftAlone
+	case status.Unresolvable:
+		return report.Unresolvable
 	default:
 		return g.example.Reason
 	}

@@ -18,7 +18,7 @@ import (
 type names struct {
 	problems   []*nameGroup
 	others     []Result        // the names that are excluded on purpose, and the number in each state
-	isTaken    map[string]bool // the hosts whose rows say that others have them
+	isTaken    map[string]bool // the hosts whose rows say that others have them, or that clients do not get them
 	arePending bool            // some wait, although nothing stops the webhook
 }
 
@@ -37,7 +37,7 @@ func (s *State) checkNames() (found names) {
 		if g == nil {
 			continue
 		}
-		if row.State == status.LeftAlone || row.State == status.Refused {
+		if row.State == status.LeftAlone || row.State == status.Refused || row.State == status.Unresolvable {
 			found.isTaken[row.Host] = true
 		}
 		found.arePending = found.arePending || row.State == status.Waiting && g.Check == "names" && s.isWorking(g.View)

@@ -15,8 +15,8 @@ type zoneIndex struct {
 	aliases map[string]string // the target of each CNAME, by name
 }
 
-// brokenRecords returns the records that a server accepts, but that clients cannot use.
-func brokenRecords(zone string, records []backend.RRset) finding.Summary {
+// brokenRecords returns the records that a server accepts, but that clients cannot use. It omits the CNAMEs of the names in isReported.
+func brokenRecords(zone string, records []backend.RRset, isReported map[string]bool) finding.Summary {
 	index := zoneIndex{zone: zone, exists: map[string]bool{}, aliases: map[string]string{}}
 	for _, r := range records {
 		index.exists[r.Name] = true
@@ -32,6 +32,7 @@ func brokenRecords(zone string, records []backend.RRset) finding.Summary {
 	found := finding.Summary{}
 	for _, r := range records {
 		switch {
+		case r.Type == "CNAME" && isReported[r.Name]:
 		case r.Type == "TXT":
 			found.Add(r.Name, checkPolicies(r.Values))
 		case strings.Contains(r.Name, "."+zone+"."+zone):

@@ -36,7 +36,7 @@ func TestBrokenRecords(t *testing.T) {
 			record("back.", "CNAME www.example.org"), record("www.", text),
 		}
 		got := ""
-		for problem, names := range brokenRecords("example.org", records) {
+		for problem, names := range brokenRecords("example.org", records, nil) {
 			if slices.Contains(names, "www.example.org") {
 				got += problem
 			}

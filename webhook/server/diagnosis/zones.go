@@ -66,10 +66,9 @@ func (z *zone) check(at zones.ViewZone) {
 	z.add(Passed, "zone", "the webhook reads it", "")
 	z.records = z.content.Listed()
 	z.checkOwners()
-	z.checkHidden()
 	z.checkChildZones()
 	z.checkAddresses()
-	z.warnOf("records", brokenRecords(z.zone, z.records), "correct the record, or the object or rule that requests it")
+	z.warnOf("records", brokenRecords(z.zone, z.records, z.isTaken), "correct the record, or the object or rule that requests it")
 }
 
 // isRequested reports whether an object or the configuration requests a host in this view.

@@ -19,9 +19,9 @@ type key = types.NamespacedName
 
 // summary is what is kept in memory of a DNSName.
 type summary struct {
-	facts, state uint64 // hashes
-	since        int64
-	isProblem    bool
+	facts, state, version uint64 // hashes
+	since                 int64
+	isProblem             bool
 }
 
 func summaryOf(o *v1alpha1.DNSName) summary {
@@ -32,18 +32,24 @@ func summaryOf(o *v1alpha1.DNSName) summary {
 	}
 	isProblem := o.Status.Problem && o.Labels[v1alpha1.ProblemLabel] != ""
 	s := summary{state: hash(o.Status.State), since: o.Status.Since.Unix(), isProblem: isProblem}
-	// A restart changes these fields without a change of the name.
-	facts := o.Status
-	facts.Since, facts.Problem, facts.StateText, facts.Why = metav1.Time{}, false, "", events.Gist(facts.Why)
-	var owners []types.UID
-	for _, owner := range o.OwnerReferences {
-		owners = append(owners, owner.UID)
+	s.version = hash(o.Status.ObjectVersion, o.Status.ObjectGeneration, o.Status.ObjectNames)
+	// A restart changes the other fields without a change of the name.
+	status := &o.Status
+	facts := []any{o.Spec, o.Labels[notInBackups], status.State, status.Former, status.Reason, status.Answers, events.Gist(status.Why)}
+	for _, v := range status.Views {
+		facts = append(facts, v.View, v.Zone, v.State, events.Gist(v.Why), v.Records, v.Wildcard)
 	}
-	s.facts = hash(o.Spec, facts, owners)
+	for _, c := range status.Conditions {
+		facts = append(facts, c.Type, c.Status)
+	}
+	for _, owner := range o.OwnerReferences {
+		facts = append(facts, owner.UID)
+	}
+	s.facts = hash(facts...)
 	return s
 }
 
-// covers reports whether a stored DNSName needs no write. A problem stays one, although a new leader is patient with it again.
+// covers reports whether a stored DNSName has the right state. A problem stays one, although a new leader is patient with it again.
 func (s summary) covers(wanted summary) bool {
 	return s.facts == wanted.facts && (s.isProblem || !wanted.isProblem)
 }
@@ -55,6 +61,7 @@ const (
 	aboutProblem urgency = iota // a problem has begun, changed or ended
 	correction                  // the stored DNSName is wrong
 	addition
+	renewal    // only the object's version has changed. A pipeline that waits for it then finds the object's new DNSNames, too
 	repetition // the API server has refused it before
 )
 
@@ -63,6 +70,15 @@ type change struct {
 	key
 	object  *v1alpha1.DNSName
 	urgency urgency
+	isNew   bool
+}
+
+// pauseKey returns what waits together after a refusal. A quota only refuses new DNSNames, and must not let the others become outdated.
+func (c change) pauseKey() string {
+	if c.isNew {
+		return c.Namespace + "/new"
+	}
+	return c.Namespace
 }
 
 // changesFor yields what makes the stored DNSNames equal to the wanted ones.
@@ -70,14 +86,16 @@ func changesFor(wanted iter.Seq[*v1alpha1.DNSName], stored map[key]summary, now 
 	return func(yield func(change) bool) {
 		isWanted := make(map[key]bool, len(stored))
 		for o := range wanted {
-			c, next := change{keyOf(o), o, correction}, summaryOf(o)
+			c, next := change{key: keyOf(o), object: o, urgency: correction}, summaryOf(o)
 			last, exists := stored[c.key]
-			if exists {
+			if c.isNew = !exists; exists {
 				isWanted[c.key] = true
 			}
 			switch {
-			case exists && last.covers(next):
+			case exists && last.covers(next) && last.version == next.version:
 				continue
+			case exists && last.covers(next):
+				c.urgency = renewal
 			case last.isProblem || next.isProblem:
 				c.urgency = aboutProblem
 			case !exists:
@@ -88,12 +106,13 @@ func changesFor(wanted iter.Seq[*v1alpha1.DNSName], stored map[key]summary, now 
 					o.Status.Since = metav1.Unix(last.since, 0)
 				}
 			}
+			o.Status.Conditions[0].LastTransitionTime = o.Status.Since
 			if !yield(c) {
 				return
 			}
 		}
 		for k := range stored {
-			if !isWanted[k] && !yield(change{k, nil, correction}) {
+			if !isWanted[k] && !yield(change{key: k, urgency: correction}) {
 				return
 			}
 		}

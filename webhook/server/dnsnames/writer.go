@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/server/dnsnames/v1alpha1"
 	"github.com/spokedns/spokedns/webhook/server/refused"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -41,11 +43,12 @@ type API interface {
 
 // Writer writes the DNSNames of a release. Only one goroutine may use it.
 type Writer struct {
-	api     API
-	release Release
-	log     *slog.Logger
-	limit   *rate.Limiter
-	store   store
+	api      API
+	release  Release
+	versions Versions
+	log      *slog.Logger
+	limit    *rate.Limiter
+	store    store
 
 	owner   []metav1.OwnerReference
 	refused refused.Namespaces
@@ -55,9 +58,15 @@ type Writer struct {
 	restsTo, dueAt time.Time // the next plan is not made before restsTo; from dueAt, it is needed without a change
 }
 
+// Versions is watch.Watcher.Versions.
+type Versions func() func(claim.Ref) watch.Version
+
 // NewWriter returns a Writer that watches the stored DNSNames until ctx ends.
-func NewWriter(ctx context.Context, api API, release Release, log *slog.Logger) *Writer {
-	w := &Writer{api: api, release: release, log: log, limit: rate.NewLimiter(writesPerSecond, writeBurst), refused: refused.Namespaces{}}
+func NewWriter(ctx context.Context, api API, release Release, versions Versions, log *slog.Logger) *Writer {
+	w := &Writer{
+		api: api, release: release, versions: versions, log: log,
+		limit: rate.NewLimiter(writesPerSecond, writeBurst), refused: refused.Namespaces{},
+	}
 	go w.store.follow(ctx, api, release.label(), log)
 	return w
 }
@@ -85,7 +94,7 @@ func (w *Writer) Update(ctx context.Context, rows iter.Seq[status.Row], mayDiffe
 	ctx, cancel := context.WithTimeout(ctx, planLifetime)
 	defer cancel()
 	for _, c := range changes {
-		if w.mustWait(c.Namespace) {
+		if w.mustWait(c) {
 			continue
 		}
 		if w.limit.Wait(ctx) != nil {
@@ -110,15 +119,38 @@ func (w *Writer) readOwner(ctx context.Context) bool {
 
 func (w *Writer) objectsOf(rows iter.Seq[status.Row]) iter.Seq[*v1alpha1.DNSName] {
 	return func(yield func(*v1alpha1.DNSName) bool) {
-		release := w.release.label()
+		from, versionOf := origin{release: w.release.label(), owner: w.owner}, w.versions() // first, so that the rows are at least as new
+		for ofObject := range byObject(rows) {
+			from.version, from.names = versionOf(ofObject[0].Object), len(ofObject)
+			for i := range ofObject {
+				row := &ofObject[i]
+				isIntended := row.State == status.Dropped || row.State == status.Outside
+				if !row.IsProblem && row.Why != "" && !isIntended { // it becomes a problem if it lasts
+					w.dueAgainAt(time.Now().Add(maxPause))
+				}
+				if row.Object.Namespace != "" && !yield(objectOf(row, from)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// byObject yields the rows of each object, which follow each other. A slice is only valid until the next one.
+func byObject(rows iter.Seq[status.Row]) iter.Seq[[]status.Row] {
+	return func(yield func([]status.Row) bool) {
+		var group []status.Row
 		for row := range rows {
-			isIntended := row.State == status.Dropped || row.State == status.Outside
-			if !row.IsProblem && row.Why != "" && !isIntended { // it becomes a problem if it lasts
-				w.dueAgainAt(time.Now().Add(maxPause))
+			if len(group) > 0 && (row.Object != group[0].Object || row.IsFormer || row.Object.Kind == "") {
+				if !yield(group) {
+					return
+				}
+				group = group[:0]
 			}
-			if row.Object.Namespace != "" && !yield(objectOf(&row, release, w.owner)) {
-				return
-			}
+			group = append(group, row)
+		}
+		if len(group) > 0 {
+			yield(group)
 		}
 	}
 }
@@ -132,16 +164,16 @@ func (w *Writer) allowed(changes iter.Seq[change]) iter.Seq[change] {
 			if failed[c.key] {
 				c.urgency, w.failed[c.key] = repetition, true
 			}
-			if !w.mustWait(c.Namespace) && !yield(c) {
+			if !w.mustWait(c) && !yield(c) {
 				return
 			}
 		}
 	}
 }
 
-// mustWait reports whether a namespace has a pause. Then a plan is due at its end.
-func (w *Writer) mustWait(namespace string) bool {
-	until := w.refused.Until(namespace)
+// mustWait reports whether a change has a pause. Then a plan is due at its end.
+func (w *Writer) mustWait(c change) bool {
+	until := w.refused.Until(c.pauseKey())
 	if !until.After(time.Now()) {
 		return false
 	}
@@ -166,11 +198,11 @@ func (w *Writer) write(ctx context.Context, c change) {
 		w.isDirty = true
 		return
 	}
-	if w.refused.Note(c.Namespace, err, time.Now()) {
+	if w.refused.Note(c.pauseKey(), err, time.Now()) {
 		w.log.InfoContext(ctx, "cannot write DNSNames", "namespace", c.Namespace, "error", err)
 	}
 	if w.failed[c.key] = err != nil; err != nil {
-		w.dueAgainAt(w.refused.Until(c.Namespace))
+		w.dueAgainAt(w.refused.Until(c.pauseKey()))
 		return
 	}
 	w.store.locked(func() { w.store.set(c.key, c.object) })

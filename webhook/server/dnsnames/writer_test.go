@@ -17,11 +17,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/server/dnsnames"
 	"github.com/spokedns/spokedns/webhook/server/dnsnames/v1alpha1"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -31,6 +33,7 @@ import (
 type cluster struct {
 	*testing.T
 	rows    []status.Row
+	version watch.Version // of all objects
 	release dnsnames.Release
 	writer  *dnsnames.Writer
 	stop    context.CancelFunc
@@ -60,8 +63,12 @@ func (c *cluster) restart() {
 	synctest.Wait()
 	var ctx context.Context
 	ctx, c.stop = context.WithCancel(c.Context())
-	c.writer = dnsnames.NewWriter(ctx, c, c.release, slog.New(slog.NewTextHandler(&c.log, nil)))
+	c.writer = dnsnames.NewWriter(ctx, c, c.release, c.versions, slog.New(slog.NewTextHandler(&c.log, nil)))
 	synctest.Wait()
+}
+
+func (c *cluster) versions() func(claim.Ref) watch.Version {
+	return func(claim.Ref) watch.Version { return c.version }
 }
 
 // run returns the number of writes within a time.
@@ -236,6 +243,60 @@ func TestWhatRefusesDNSNamesDoesNotStopTheOthers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestADNSNameSaysWhyAViewLacksItAndWhichVersionItShows(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		www, api := row("shop", "www", status.Published, ""), row("shop", "api", status.Waiting, "")
+		api.Object = www.Object
+		wildcard := &status.Wildcard{Host: "*.example.org", Records: []status.Record{{Type: "A", Values: []string{"203.0.113.1"}}}}
+		www.Views = append(www.Views, status.RowView{View: "other", State: status.Dropped, Why: "its class is nginx", Wildcard: wildcard})
+		www.Since = time.Now().UTC()
+		c.rows, c.version = []status.Row{www, api}, watch.Version{ResourceVersion: "7", Generation: 2}
+		c.expect("new names", 2)
+		o := c.stored("www.example.org")
+		if s := o.Status; s.Why != "view other: its class is nginx" || s.Answers != "public=10.0.0.1 other=203.0.113.1(wildcard)" ||
+			s.ObjectVersion != "7" || s.ObjectGeneration != 2 || s.ObjectNames != 2 || o.Labels["velero.io/exclude-from-backup"] != "true" {
+			c.Errorf("got %+v", o)
+		}
+		if got := dnsnames.RowOf(o); !reflect.DeepEqual(got, www) {
+			c.Errorf("got %+v, want %+v", got, www)
+		}
+		for host, want := range map[string]bool{www.Host: true, api.Host: false} {
+			if got := c.stored(host).Status.Conditions; meta.IsStatusConditionTrue(got, v1alpha1.Ready) != want {
+				c.Errorf("%s: got %+v", host, got)
+			}
+		}
+		c.restart()
+		c.expect("a restart", 0)
+		c.version.ResourceVersion = "8"
+		c.expect("another version", 2)
+	})
+}
+
+func TestAQuotaLetsNoDNSNameBecomeOutdated(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.rows = []status.Row{row("shop", "www", status.Published, "")}
+		c.run(time.Minute)
+		c.refuse = func(at string) int { return map[bool]int{true: http.StatusForbidden}[c.objects[path.Base(at)] == nil] }
+		c.rows = append(c.rows, row("shop", "api", status.Published, ""))
+		c.run(20 * time.Minute)
+		c.rows[0] = row("shop", "www", status.Held, "paused")
+		if c.run(5 * time.Second); !c.stored("www.example.org").Status.Problem {
+			c.Errorf("got %+v", c.stored("www.example.org"))
+		}
+	})
+}
+
+func TestANamespaceThatIsCreatedAgainGetsItsDNSNamesSoon(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.rows, c.refuse = []status.Row{row("shop", "www", status.Leaving, "")}, func(string) int { return http.StatusNotFound }
+		c.run(20 * time.Minute)
+		c.refuse = func(string) int { return 0 }
+		if c.run(35 * time.Second); len(c.objects) != 1 || c.log.Len() > 0 {
+			c.Errorf("got %v, and the log %s", c.objects, &c.log)
+		}
+	})
 }
 
 func TestWritingBeginsWhenTheCRDAndThePermissionExist(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -34,18 +33,13 @@ type Event struct {
 	At time.Time // when it has happened; zero means now
 }
 
-// Create creates an Event on an object, unless its namespace is being deleted. `kubectl describe` only shows it if the object's UID is
-// correct.
+// Create creates an Event on an object. `kubectl describe` only shows it if the object's UID is correct.
 func Create(ctx context.Context, cluster *rest.Config, object watch.Object, e Event) error {
 	api, err := listwatch.New(cluster)
 	if err != nil {
 		return err
 	}
-	err = api.Write(ctx, http.MethodPost, "/api/v1/namespaces/"+object.Namespace+"/events", nil, manifestOf(object, e, time.Now()))
-	if refusal := new(listwatch.Refusal); errors.As(err, &refusal) && refusal.IsTerminating {
-		return nil
-	}
-	return err
+	return api.Write(ctx, http.MethodPost, "/api/v1/namespaces/"+object.Namespace+"/events", nil, manifestOf(object, e, time.Now()))
 }
 
 func manifestOf(object watch.Object, e Event, now time.Time) map[string]any {

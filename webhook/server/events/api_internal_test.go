@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/server/refused"
 )
 
 func TestOnlyAMissingPermissionForbidsEvents(t *testing.T) {
@@ -21,8 +22,9 @@ func TestOnlyAMissingPermissionForbidsEvents(t *testing.T) {
 		return Create(t.Context(), &rest.Config{Host: api.URL}, watch.Object{Namespace: "shop", Name: "www"}, Event{})
 	}
 	const terminating = `{"kind":"Status","reason":"Forbidden","details":{"causes":[{"reason":"NamespaceTerminating"}]},"code":403}`
-	if err := create(http.StatusForbidden, terminating); err != nil {
-		t.Errorf("a namespace that is being deleted: %v, want no error", err)
+	namespaces, now := refused.Namespaces{}, time.Now()
+	if namespaces.Note("shop", create(http.StatusForbidden, terminating), now) || namespaces.Until("shop").Sub(now) >= time.Minute {
+		t.Errorf("a namespace that is being deleted is reported, or waits until %s", namespaces.Until("shop"))
 	}
 	if err := create(http.StatusForbidden, `{"reason":"Forbidden"}`); !listwatch.Refused(err, http.StatusForbidden) {
 		t.Errorf("a missing permission: %v, want status 403", err)

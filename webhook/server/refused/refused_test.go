@@ -30,6 +30,8 @@ func TestEachNamespaceHasItsOwnPause(t *testing.T) {
 		{0, "a", nil, 0, false},
 		{0, "a", down, 4 * time.Second, false},
 		{2 * time.Hour, "c", down, 4 * time.Second, true},
+		{0, "d", &listwatch.Refusal{Code: http.StatusForbidden, IsTerminating: true}, 4 * time.Second, false},
+		{0, "d", &listwatch.Refusal{Code: http.StatusNotFound}, 8 * time.Second, false},
 	} {
 		now = now.Add(step.after)
 		isNews := namespaces.Note(step.namespace, step.err, now)

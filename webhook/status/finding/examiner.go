@@ -169,12 +169,20 @@ func (e *Examiner) obstacle(c *claim.Claim, host string, attachment claim.Attach
 
 // missingClass describes the class of an Ingress without an address, if that class does not exist. Some controllers need no IngressClass.
 func (e *Examiner) missingClass(c *claim.Claim) string {
-	if c.Kind != "ingress" || !c.Pending || e.installation.IngressClasses == nil {
+	if c.Kind != "ingress" || !c.Pending {
 		return ""
 	}
-	classes := e.installation.IngressClasses()
+	var classes []string
+	if e.installation.IngressClasses != nil {
+		classes = e.installation.IngressClasses()
+	}
 	switch {
-	case len(classes) == 0 || slices.Contains(classes, c.IngressClass):
+	case slices.Contains(classes, c.IngressClass):
+		return ""
+	case len(classes) == 0:
+		if doubt := e.rules.ClassDoubt(c.IngressClass); doubt != "" {
+			return "it has no address, and its class is " + c.IngressClass + ": " + doubt
+		}
 		return ""
 	case c.IngressClass == "":
 		return "it has no address and no ingressClassName, and no IngressClass is the default"

@@ -207,6 +207,9 @@ func nearestName(name string) string {
 	if name == "hostname" || name == "target" || name == "ttl" { // most objects have only these, which saves the edit distances
 		return name
 	}
+	if slices.Contains([]string{"host", "hosts", "domain", "fqdn"}, name) { // too many letters differ for a typing error
+		return "hostname"
+	}
 	return spelling.Nearest(name, names())
 }
 

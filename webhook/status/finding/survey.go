@@ -39,6 +39,16 @@ func surveyOf(k Keys, objects claim.Facts) *survey {
 	return s
 }
 
+// IntendedHost returns the first host that an object has in a place where it has no effect, or "".
+func (e *Examiner) IntendedHost(c *claim.Claim) (first string) {
+	for _, host := range e.installation.mentionedHosts(c) {
+		if first == "" || host < first {
+			first = host
+		}
+	}
+	return first
+}
+
 // maxMentioning limits the result of Mentioning.
 const maxMentioning = 3
 

@@ -30,6 +30,7 @@ const (
 	StillPublished Reason = "NameStillPublished"
 	Contested      Reason = "NameContested"
 	Defended       Reason = "NameDefended"
+	Unresolvable   Reason = "NameUnresolvable"
 )
 
 // Level is how much attention a report needs.

@@ -43,7 +43,7 @@ func TestDegradedViewIsLogged(t *testing.T) {
 	}
 	page := func() string {
 		var b strings.Builder
-		if err := p.WriteTable(&b); err != nil {
+		if err := p.Table().Write(&b); err != nil {
 			t.Error(err)
 		}
 		return b.String()

@@ -41,7 +41,7 @@ func (s *site) find(state string) {
 func (s *site) table(t *testing.T) string {
 	t.Helper()
 	var text strings.Builder
-	if err := s.WriteTable(&text); err != nil {
+	if err := s.Table().Write(&text); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(strings.Fields(text.String()), " ")

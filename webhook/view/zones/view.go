@@ -17,11 +17,13 @@ type View struct {
 	Name        string
 	Zones       []string // canonical names
 	Backend     backend.Backend
-	BackendName string        // the kind of backend, "rfc2136": for metrics and messages
+	BackendName string        // the kind of backend, "rfc2136": for metrics
+	Service     string        // the same in the words of the user, "Pi-hole": for messages
 	TTL         time.Duration // for records without a TTL; 0: the backend's default
 
-	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
-	Local bool                   // each replica has its own copy of the zones, and writes it also on standby
+	Names  *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
+	Local  bool                   // each replica has its own copy of the zones, and writes it also on standby
+	Public bool                   // everybody can resolve its names, according to its settings
 }
 
 // String returns the name and the zones of the view, for messages.

@@ -26,7 +26,7 @@ spec:
       jsonPath: .status.ready
       name: Ready
       type: string
-    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+    - jsonPath: .status.conditions[0].reason
       name: Status
       type: string
     - description: DNSRecords in it

@@ -10,7 +10,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:selectablefield:JSONPath=`.spec.zoneName`
 // +kubebuilder:printcolumn:name="Zone",type=string,JSONPath=`.spec.zoneName`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.ready`,description="Servers that serve it, of those selected"
-// +kubebuilder:printcolumn:name="Status",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Status",type=string,JSONPath=`.status.conditions[0].reason`
 // +kubebuilder:printcolumn:name="Records",type=integer,JSONPath=`.status.records`,description="DNSRecords in it"
 // +kubebuilder:printcolumn:name="Serial",type=integer,JSONPath=`.status.serial`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`

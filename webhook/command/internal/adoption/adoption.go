@@ -151,5 +151,5 @@ func (z *Zones) unwantedHostsOf(ownerID, viewName string, states []status.Name) 
 
 // wantsToPublish reports whether a view publishes a host, or would do so if external-dns owned its records.
 func wantsToPublish(state status.State) bool {
-	return state == status.Published || state == status.LeftAlone
+	return state.IsWritten() || state == status.LeftAlone
 }

@@ -52,13 +52,29 @@ func (c *Client) Copy(ctx context.Context, to io.Writer, query url.Values, path 
 	return c.fetch(ctx, to, maxSize, query, path)
 }
 
+// Post sends v as JSON.
+func (c *Client) Post(ctx context.Context, v any, path ...string) error {
+	body, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return c.send(ctx, http.MethodPost, c.Base.JoinPath(path...), bytes.NewReader(body), func(io.Reader) error { return nil })
+}
+
 // fetch writes the body of a response. An error response is returned as an error with its message.
 func (c *Client) fetch(ctx context.Context, to io.Writer, maxSize int64, query url.Values, path []string) error {
 	from := c.Base.JoinPath(path...)
 	from.RawQuery = query.Encode()
+	return c.send(ctx, http.MethodGet, from, nil, func(body io.Reader) error {
+		_, err := io.Copy(to, io.LimitReader(body, maxSize))
+		return err
+	})
+}
+
+func (c *Client) send(ctx context.Context, method string, to *url.URL, body io.Reader, read func(io.Reader) error) error {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from.String(), nil)
+	req, err := http.NewRequestWithContext(ctx, method, to.String(), body)
 	if err != nil {
 		return err
 	}
@@ -69,10 +85,9 @@ func (c *Client) fetch(ctx context.Context, to io.Writer, maxSize int64, query u
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return errorIn(resp, from)
+		return errorIn(resp, to)
 	}
-	_, err = io.Copy(to, io.LimitReader(resp.Body, maxSize))
-	return err
+	return read(resp.Body)
 }
 
 func errorIn(resp *http.Response, from *url.URL) error {

@@ -13,6 +13,8 @@ const (
 	ReleaseLabel = "dns.spokedns.io/release"
 	// ProblemLabel has the value "true" if somebody must act, and is missing otherwise.
 	ProblemLabel = "dns.spokedns.io/problem"
+	// Ready is the type of the condition that is true while the name is published.
+	Ready = "Ready"
 )
 
 // Path returns the path of the DNSNames in a namespace, or in all if that is "".
@@ -27,6 +29,9 @@ func Path(namespace string) string {
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=dnsn
+// +kubebuilder:selectablefield:JSONPath=`.spec.host`
+// +kubebuilder:selectablefield:JSONPath=`.spec.object`
+// +kubebuilder:selectablefield:JSONPath=`.status.former`
 // +kubebuilder:printcolumn:name=Host,type=string,JSONPath=`.spec.host`
 // +kubebuilder:printcolumn:name=Object,type=string,JSONPath=`.spec.object`
 // +kubebuilder:printcolumn:name=State,type=string,JSONPath=`.status.stateText`
@@ -38,8 +43,9 @@ type DNSName struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	Spec   Spec   `json:"spec"`
-	Status Status `json:"status"`
+	Spec Spec `json:"spec"`
+	// +optional
+	Status Status `json:"status,omitzero"`
 }
 
 // Spec says which name is meant.
@@ -62,12 +68,22 @@ type Status struct {
 	Former bool `json:"former,omitempty"`
 	// Reason is that of the object's most important Event, such as NameRefused.
 	Reason string `json:"reason,omitempty"`
-	// Why explains a name that is not published, or is doubtful.
+	// Why explains a name that is not published in each view, or is doubtful.
 	Why string `json:"why,omitempty"`
 	// Answers is a summary of the records in all views.
 	Answers string `json:"answers,omitempty"`
 	// Since is when the name has got its state or its records. If that is unknown, it is when the webhook has first written them.
 	Since metav1.Time `json:"since"`
+	// Conditions has Ready, which is true while each view that is meant to have the name publishes it.
+	// +listType=map
+	// +listMapKey=type
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// ObjectGeneration is the metadata.generation of the object for which the state is known. A Service has none.
+	ObjectGeneration int64 `json:"objectGeneration,omitempty"`
+	// ObjectVersion is its metadata.resourceVersion.
+	ObjectVersion string `json:"objectVersion,omitempty"`
+	// ObjectNames is the number of DNSNames that this version of the object has.
+	ObjectNames int32 `json:"objectNames,omitempty"`
 	// Views are those that have a zone for the name.
 	Views []View `json:"views,omitempty"`
 }
@@ -80,7 +96,19 @@ type View struct {
 	Zone string `json:"zone"`
 	// State is the state in this view.
 	State string `json:"state"`
-	// Records are the answer, if the view publishes the name for this object.
+	// Why is the reason if the view does not publish the name.
+	Why string `json:"why,omitempty"`
+	// Records are the answer, if they were published for this namespace.
+	Records []Record `json:"records,omitempty"`
+	// Wildcard answers instead, if the name has no records.
+	Wildcard *Wildcard `json:"wildcard,omitempty"`
+}
+
+// Wildcard is a wildcard that answers for a name.
+type Wildcard struct {
+	// Host is the name of the wildcard.
+	Host string `json:"host"`
+	// Records are its answer.
 	Records []Record `json:"records,omitempty"`
 }
 

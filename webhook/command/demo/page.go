@@ -1,0 +1,108 @@
+package demo
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/internal/httpserver"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/webhook/dryrun/answer"
+	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/status"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// servePage serves the web page with all names until ctx ends. If the port is in use, it uses another one.
+func (s *session) servePage(ctx context.Context, at netip.AddrPort) (address string, err error) {
+	var lc net.ListenConfig
+	listener, err := lc.Listen(ctx, "tcp", at.String())
+	if errors.Is(err, syscall.EADDRINUSE) {
+		listener, err = lc.Listen(ctx, "tcp", netip.AddrPortFrom(at.Addr(), 0).String())
+		if err == nil {
+			fmt.Fprintf(s.screen, "  Port %d is already in use. The page of all names is at %s instead.\n", at.Port(), listener.Addr())
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("--pages=%s: %w", at, err)
+	}
+
+	source := func() page.Source {
+		current := s.PageSource()
+		objects, _ := current.(page.Objects)
+		return pageSource{current, objects, *s.serversByView.Load()}
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", page.Handler(source, s.invocation.ProgramVersion))
+	mux.Handle("POST /confirmations", http.NewCrossOriginProtection().Handler(http.HandlerFunc(s.takeConfirmations)))
+	server := httpserver.New(mux, s.log)
+	context.AfterFunc(ctx, func() { server.Close() })
+	go func() { _ = server.Serve(listener) }()
+	return listener.Addr().String(), nil
+}
+
+// takeConfirmations passes on what `spokedns confirm` would write to a Lease.
+func (s *session) takeConfirmations(w http.ResponseWriter, r *http.Request) {
+	var names []view.Confirmation
+	const maxSize = 16 << 20
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSize)).Decode(&names); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	select {
+	case s.newConfirmations <- names:
+	case <-r.Context().Done():
+	}
+}
+
+// pageSource is the page.Source of the demo.
+type pageSource struct {
+	page.Source
+	page.Objects
+	servers map[string]nameServer // by view
+}
+
+// Health implements page.Source. It reports a recent request of external-dns, because external-dns runs in this process.
+func (s pageSource) Health() view.Health {
+	h := s.Source.Health()
+	h.Calls, h.TakesConfirmations = []view.Call{{Name: "records", At: time.Now(), Status: http.StatusOK}}, true
+	return h
+}
+
+// Ask implements page.Source.
+func (s pageSource) Ask(ctx context.Context, names []status.Name) {
+	status.Ask(ctx, names, func(view string) backend.Asker {
+		if server, exists := s.servers[view]; exists {
+			return server
+		}
+		return nil
+	})
+}
+
+// nameServer is the DNS server of a view.
+type nameServer netip.AddrPort
+
+// Ask implements backend.Asker.
+func (n nameServer) Ask(ctx context.Context, zone, name string, types []string) []backend.Answer {
+	at := netip.AddrPort(n)
+	var all []dns.RR
+	for _, typ := range types {
+		records, err := answer.Query(ctx, at, name, typ)
+		if err != nil {
+			return []backend.Answer{{Server: at.String(), Err: err}}
+		}
+		all = append(all, slices.DeleteFunc(records, func(rr dns.RR) bool { return rr.Header().Name != dns.Fqdn(name) })...)
+	}
+	sets, err := rfc2136.Sets(zone, dns.Dedup(all, nil))
+	return []backend.Answer{{Server: at.String(), RRsets: sets, Err: err}}
+}
