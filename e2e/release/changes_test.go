@@ -18,7 +18,7 @@ func (h *suite) appliesRoutineChanges() {
 	lookups := h.startLookups(h.Public.Addr, shop)
 
 	// A zone: when helm returns, external-dns publishes names in it.
-	h.upgradeScenario(release.Spoke, "--wait",
+	h.upgradeScenario(release.Spoke, "--wait", "--set-json", `webhook.config.views.internal.zones=["example.org"]`,
 		"--set-json", fmt.Sprintf("webhook.zones=[%q,%q]", "example.org", release.AddedZone))
 	h.applyIngress("added", "public", "www."+release.AddedZone, "10.1.0.60")
 	h.awaitPublished("ingress/default/added")

@@ -31,9 +31,9 @@ func (h *suite) followsAService() {
 		"--set-json", `webhook.externalDNS.sources=["ingress","service","traefik-proxy"]`,
 		"--set-json", `webhook.config.rails={"maxDeleteShare":1,"deleteAfter":"0s"}`,
 		"--set-json", `webhook.config.targets.traefik={"service":{"namespace":"default","name":"traefik"}}`,
-		"--set-json", `webhook.config.views.public.rules=[{"match":{"ingressClasses":["nginx-internal"]},"action":"drop"},`+
+		"--set-json", `webhook.config.views.default.rules=[{"match":{"ingressClasses":["nginx-internal"]},"action":"drop"},`+
 			`{"match":{"hosts":["*.`+zone+`"]},"action":"rewrite","target":"traefik","evenWithoutAddress":true},`+
-			`{"action":"rewrite","target":"edge","evenWithoutAddress":true}]`)...)
+			`{"action":"rewrite","target":"custom-ip","evenWithoutAddress":true}]`)...)
 	h.awaitReady(release.OnPremises)
 
 	var hosts []string

@@ -39,6 +39,11 @@ type Limits struct {
 // AnyAttr in Limits.Attrs means that the backend accepts every attribute, because it forwards them to a provider that validates them.
 const AnyAttr = "*"
 
+// Stores reports whether clients can get records of a type. With OwnersInCluster, Types only has TXT for the ownership records.
+func (l Limits) Stores(typ string) bool {
+	return slices.Contains(l.Types, typ) && (typ != "TXT" || !l.OwnersInCluster)
+}
+
 // HasAttr reports whether an attribute of this name is stored.
 func (l Limits) HasAttr(name string) bool {
 	return slices.Contains(l.Attrs, name) || slices.Contains(l.Attrs, AnyAttr)

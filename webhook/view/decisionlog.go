@@ -507,9 +507,16 @@ func (l *decisionLog) noteFailedChanges(attempted []*write.Entry, out *write.Out
 			delete(l.FailedChanges, l.HostHash(x.View.Name, x.Unit))
 		}
 	}
+	reasons := map[uint64][]string{}
 	for x, why := range out.Reasons() {
 		if x.View != nil {
 			key := l.HostHash(x.View.Name, x.Unit)
+			reasons[key] = append(reasons[key], why)
+		}
+	}
+	for key, all := range reasons {
+		slices.Sort(all) // another order would be news in each synchronization
+		for _, why := range all {
 			l.FailedChanges[key] = JoinReasons(l.FailedChanges[key], why)
 		}
 	}

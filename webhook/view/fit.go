@@ -56,7 +56,7 @@ func (f *fitter) withoutUnstorable(in []*endpoint.Endpoint, omitted map[hostKey]
 		}
 		switch zone, _ := f.snapshot.Zoning.ZoneOf(v, e.DNSName); {
 		case zone == "":
-		case slices.Contains(v.Backend.Limits().Types, e.RecordType):
+		case v.Backend.Limits().Stores(e.RecordType):
 			isStored[record{e.DNSName, e.RecordType}] = true
 		case !v.Public && !backend.IsPublic(v.Backend, zone):
 			lacking[e] = v

@@ -100,7 +100,7 @@ func TestLimitsFollowTheTypes(t *testing.T) {
 		t.Errorf("types %v, missing %v", l.Types, l.Missing)
 	}
 	err := l.Check("example.org", backend.RRset{Key: backend.Key{Name: "example.org", Type: "MX"}, Values: []string{"10 mail.example.org"}})
-	if err == nil || !strings.Contains(err.Error(), "the setting types") {
+	if err == nil || !strings.Contains(err.Error(), "only stores A, AAAA, CNAME, TXT") {
 		t.Errorf("an MX is refused with: %v", err)
 	}
 }

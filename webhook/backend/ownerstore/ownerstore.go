@@ -79,6 +79,12 @@ func Limits(l backend.Limits) backend.Limits {
 // Limits implements backend.Backend.
 func (b *Backend) Limits() backend.Limits { return b.limits }
 
+// Follows implements backend.AliasFollower.
+func (b *Backend) Follows(target string) bool {
+	service, isLimited := b.Service.(backend.AliasFollower)
+	return !isLimited || service.Follows(target)
+}
+
 // List implements backend.Backend. The store is read after the service, and written before it, so no record of ours lacks its entry.
 func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	records, err := b.Service.List(ctx, zone)
