@@ -92,7 +92,9 @@ func TestAPipelineWaitsForTheAnswerOfItsPresentObject(t *testing.T) {
 			}
 			wait = "1s"
 		}
-		for _, selector := range []string{"spec.host=" + host, "spec.object=ingress/" + name + ",status.former!=true"} {
+		const version = "--output=jsonpath=status.objectUID={.metadata.uid},status.objectGeneration={.metadata.generation}"
+		ofVersion := c.kubectl(shop, "--namespace=shop get ingress "+name+" "+version)
+		for _, selector := range []string{"spec.host=" + host, "spec.object=ingress/" + name, ofVersion} {
 			out := c.kubectl(shop, "--namespace=shop wait dnsnames --for=condition=Ready --timeout=1s --field-selector="+selector)
 			if strings.Contains(out, "condition met") != (address != "") || strings.Contains(out, "timed out") == (address != "") {
 				t.Errorf("kubectl wait for %s: %s", selector, out)

@@ -118,6 +118,10 @@ func TestTheDemoTellsTheTruthAndCanDoWhatItAdvises(t *testing.T) {
 		t.Errorf("want the response of the demo's server:\n%s", text)
 	}
 
+	sample, err := os.ReadFile(filepath.Join(folder, "rules.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	save := func(rules string) {
 		if err := os.WriteFile(filepath.Join(folder, "rules.yaml"), []byte(rules), 0o600); err != nil {
 			t.Fatal(err)
@@ -125,9 +129,7 @@ func TestTheDemoTellsTheTruthAndCanDoWhatItAdvises(t *testing.T) {
 	}
 	save("views: [{nme: public, ttl: soon}]")
 	name.reloadUntil("still uses its previous configuration")
-	save(`views:
-  - {name: public, zones: [example.org], backend: {memory: {}}, rules: [{match: {ingressClasses: [pubilc]}, action: keep}, {action: drop}]}
-  - {name: internal, zones: [example.org], backend: {memory: {}}}`)
+	save(strings.Replace(string(sample), "[public]", "[pubilc]", 1))
 	p = b.open(t, url, phone())
 	p.reloadUntil("public: 30 published", "still answered", "spokedns confirm")
 	if out, err := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "confirm", "--yes", "--url="+url).CombinedOutput(); err != nil {
@@ -160,7 +162,7 @@ func TestASearchOnAPhoneShowsItsResult(t *testing.T) {
 			t.Errorf("the result for %s is not on the screen: %v", typed, err)
 		}
 	}
-	p := b.open(t, url+"?q=shop&utm_source=x&zone=a+b", phone())
+	p := b.open(t, url+"?q=shop.example&utm_source=x&zone=a+b", phone())
 	p.reloadUntil("This filter is ignored: zone", "1 to 1 of 1")
 	p.checkLayout(phone())
 }

@@ -93,6 +93,12 @@ type abandonedHost struct {
 	hadUnknownAddresses bool // the entry is only about Services with the addresses of nodes or pods, which their claims lack
 }
 
+// removedHost is a host that a particular object has given up.
+type removedHost struct {
+	object Ref
+	name   string
+}
+
 // changedHost is the host of any Report or abandonedHost that is remembered.
 type changedHost string
 
@@ -139,6 +145,9 @@ func (f *former) recordAbandonedHosts(old, current *Claim, now time.Time) {
 			continue
 		}
 		remember(f, abandonedHost{name: host}, now)
+		if old.Pending { // otherwise, the end of its reports shows it
+			remember(f, removedHost{old.Ref, host}, now)
+		}
 		remember(f, changedHost(host), now)
 		if usedNodesOrPods {
 			remember(f, abandonedHost{name: host, hadUnknownAddresses: true}, now)
@@ -213,6 +222,11 @@ func LostUnknownAddresses(f Facts, host string) bool {
 // WasServed reports whether an object other than a solver has given up a host in the last minutes before a Snapshot.
 func WasServed(f Facts, host string) bool {
 	return !rememberedAt(f, abandonedHost{name: host}).IsZero()
+}
+
+// RemovedWhilePending reports whether an object without an address has given up a host in the last minutes before a Snapshot.
+func RemovedWhilePending(f Facts, object Ref, host string) bool {
+	return !rememberedAt(f, removedHost{object, host}).IsZero()
 }
 
 // CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.

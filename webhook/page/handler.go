@@ -150,7 +150,12 @@ func requested(ctx context.Context, s Source, object claim.Ref) (names Hosts, er
 	names.Object = object
 	for _, host := range all {
 		if len(s.Explain(host)) == 0 {
-			names.Outside = append(names.Outside, host)
+			row := status.Row{Host: host}
+			rows := s.RowsOf(host)
+			if i := slices.IndexFunc(rows, func(r status.Row) bool { return r.Object == object && r.Host == host }); i >= 0 {
+				row = rows[i]
+			}
+			names.AddOutside(row)
 			continue
 		}
 		names.Hosts = append(names.Hosts, host)

@@ -78,7 +78,7 @@ func ExplanationOf(row status.Row, now time.Time, outdated string) Explanation {
 	for _, v := range row.Views {
 		n := status.Name{
 			View: v.View, Host: row.Host, Zone: v.Zone, State: v.State, Why: v.Why, Records: v.Records, Wildcard: v.Wildcard,
-			RecordsUnknown: len(v.Records) == 0 && v.State != status.Dropped,
+			RecordsUnknown: len(v.Records) == 0,
 		}
 		if v.State == row.State && v.State != status.Published {
 			n.Why = cmp.Or(n.Why, row.Why)
@@ -99,6 +99,15 @@ type Hosts struct {
 	Object  claim.Ref `json:"object"`
 	Hosts   []string  `json:"hosts"`
 	Outside []string  `json:"outside,omitempty"` // host names that are in no zone of the views
+	// Mistakes describes those of Outside that have a problem, such as a misspelled zone. Another installation may have the others.
+	Mistakes []string `json:"mistakes,omitempty"`
+}
+
+// AddOutside adds the row of a host that is in no zone.
+func (h *Hosts) AddOutside(row status.Row) {
+	if h.Outside = append(h.Outside, row.Host); row.IsProblem {
+		h.Mistakes = append(h.Mistakes, row.Host+": "+row.Why)
+	}
 }
 
 // Problem is the JSON of an error response.

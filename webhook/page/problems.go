@@ -69,8 +69,8 @@ func (e Explanation) caveats() (all []string) {
 func (e Explanation) why(n status.Name) string {
 	warnings := strings.Join(e.warnings(), "\n")
 	for _, denial := range n.Denied {
-		if strings.Contains(warnings, denial.Why) {
-			n.Why = strings.TrimPrefix(strings.Replace("; "+n.Why, "; "+denial.Why, "", 1), "; ")
+		if strings.Contains(warnings, denial.Object.String()+": ") {
+			n.Why = strings.TrimPrefix(strings.Replace("; "+n.Why, "; not allowed for "+denial.Object.String()+": "+denial.Why, "", 1), "; ")
 		}
 	}
 	return n.Why

@@ -26,6 +26,13 @@ type Refusal struct {
 
 // String returns the reason, and the setting that would allow the name.
 func (r Refusal) String() string {
+	return r.text(func(holder *claim.Claim) string { return ", by " + refText(holder) })
+}
+
+// ForTeam is String for the users of the refused object. They learn whom to ask, but nothing about that namespace's objects.
+func (r Refusal) ForTeam() string { return r.text(func(*claim.Claim) string { return "" }) }
+
+func (r Refusal) text(describe func(holder *claim.Claim) string) string {
 	denial := "namespace " + cmp.Or(r.Claim.Namespace, "(none)") + " is not allowed to publish " + r.Host
 	holder := cmp.Or(r.Holder, r.beside)
 	if holder == nil {
@@ -40,7 +47,7 @@ func (r Refusal) String() string {
 		subject = denial + ", which"
 	}
 	advice := adviceToGrant(r.HasGrants, r.Host, holder.Namespace, r.Claim.Namespace)
-	return fmt.Sprintf("%s belongs to %s, by %s. Choose another host. To share it, %s", subject, owner, refText(holder), advice)
+	return fmt.Sprintf("%s belongs to %s%s. Choose another host. To share it, %s", subject, owner, describe(holder), advice)
 }
 
 // adviceToGrant returns how to allow a host to one namespace, or to several together.

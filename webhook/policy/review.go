@@ -152,7 +152,7 @@ func (rv *review) mayStillRequest(owner *requestInView) bool {
 		return !hasGivenUpName() && !rv.record.IsObjectReported
 	}
 	// A name that the object has just had in its spec is from no template. Rules can have published it without an address.
-	hasRemovedName := c.Kind == "ingress" && claim.WasServed(rv.host.run.facts.Claims, rv.host.name)
+	hasRemovedName := c.Kind == "ingress" && claim.RemovedWhilePending(rv.host.run.facts.Claims, c.Ref, rv.host.name)
 	return c.Pending && !hasRemovedName || isUnserved(c, rv.host.name)
 }
 

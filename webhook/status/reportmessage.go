@@ -58,7 +58,9 @@ func (r *reporter) describeInView(of *report.Report) (state string, reasons []st
 		if reasons = r.Rules.Mismatches(v.Name, c, host); n.State == Dropped && (reasons == nil || r.isOverridden(v, host)) {
 			reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
 		}
-		n.State = Dropped
+		if n.State = Dropped; of.Level == report.Warning {
+			reasons = slices.Insert(reasons, 0, r.mistypedClass(c, host))
+		}
 	case n.State == Dropped:
 		reasons = slices.Concat([]string{n.Decision, why}, origins([]*claim.Claim{c}, host))
 	case n.State == Published:
@@ -112,7 +114,7 @@ func (r *reporter) denialsOf(c *claim.Claim, host string) (reasons []string) {
 	d, _ := r.decisionForHost(r.Views.All[i], host)
 	for _, denial := range d.Denied {
 		if denial.Object == c.Ref {
-			reasons = append(reasons, denial.Why)
+			reasons = append(reasons, denial.ForTeam)
 		}
 	}
 	return reasons

@@ -272,10 +272,25 @@ func (r *reporter) subjectOfExclusion(c *claim.Claim, host string) report.Subjec
 		d, isDecided := r.decisionForHost(v, host)
 		return zone != "" && (!isDecided || d.Action != policy.Drop && d.Rule != policy.NoAddress && !slices.Contains(d.Dropped, c.Ref))
 	}
-	if slices.ContainsFunc(r.Views.All, mayPublish) {
+	includes := func(v *zones.View) bool { return r.rulesNow.Excludes(v.Name, c, host) != policy.ExcludedByRule }
+	switch {
+	case r.mistypedClass(c, host) != "" && !slices.ContainsFunc(r.Views.All, includes): // otherwise that view reports it
+		return warningOf(report.Dropped, report.Long)
+	case slices.ContainsFunc(r.Views.All, mayPublish):
 		return report.Subject{Reason: report.Dropped, Level: report.Intended}
 	}
 	return report.Subject{Reason: report.Dropped, Level: report.Remark}
+}
+
+// mistypedClass describes the class of an Ingress if no controller serves it, and the rules have a similar one. Otherwise it returns "".
+func (r *reporter) mistypedClass(c *claim.Claim, host string) string {
+	if !c.Pending || r.Rules.ClassDoubt(c.IngressClass) == "" {
+		return ""
+	}
+	if cause := r.examiner.Why(c, host, finding.Unreported); cause.Kind == finding.NoClass {
+		return cause.Reason
+	}
+	return ""
 }
 
 // subjectOfUnrequested returns the subject for a host that external-dns does not request for an object.

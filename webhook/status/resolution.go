@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/zones"
 )
 
@@ -48,10 +49,11 @@ func (k *knowledge) whyDeadEnd(at zones.ViewZone, host, target string) string {
 		}
 		return "and " + at.View.Service + " only follows a CNAME to its own records. Instead, " + backend.InsteadOfCNAME
 	}
-	// A copy can be empty, and a local view passes the names that it lacks to another server.
+	// A copy can be empty, and a local view passes the names that it lacks to another server. So can a resolver for a subdomain.
+	_, parent, _ := strings.Cut(target, ".")
 	zone, isInUse := k.Zoning.ZoneOf(at.View, target)
-	isListed := zone == at.Zone && isInUse && !k.RunsOnCopies && !at.View.Local
-	if !isListed || k.firstRecord(at.View, target) != nil || target == zone || k.cutAbove(at, target) != nil {
+	isListed := parent == at.Zone && zone == at.Zone && isInUse && !k.RunsOnCopies && !at.View.Local
+	if !isListed || k.firstRecord(at.View, target) != nil || k.cutAbove(at, target) != nil {
 		return ""
 	}
 	if k.wildcardFor(at, target) != nil {
@@ -94,13 +96,17 @@ func (k *knowledge) recordOfType(v *zones.View, name, typ string) *backend.RRset
 	return nil
 }
 
-// wildcardFor returns the wildcard that answers for a host without records, or nil. A wildcard does not reach below a name that exists
-// (RFC 4592 §3.3.1).
+// wildcardFor returns the wildcard that answers for a host without records, or nil. A wildcard does not reach a name that exists,
+// even if that only has records below it (RFC 4592 §2.2.2).
 func (k *knowledge) wildcardFor(at zones.ViewZone, host string) *Wildcard {
 	for name := host; name != at.Zone && name != "" && (name == host || k.firstRecord(at.View, name) == nil); {
+		below := name
 		_, name, _ = strings.Cut(name, ".") // continues with the parent
 		if k.firstRecord(at.View, "*."+name) == nil {
 			continue
+		}
+		if k.parents()[view.NameInView{View: at.View.Name, Host: below}] {
+			return nil
 		}
 		w := &Wildcard{Host: "*." + name}
 		for _, e := range k.existingRecords(at.View, w.Host) {
@@ -110,4 +116,15 @@ func (k *knowledge) wildcardFor(at zones.ViewZone, host string) *Wildcard {
 		return w
 	}
 	return nil
+}
+
+// parentsIn returns the names that have records below them, except for the zones' own names.
+func parentsIn(snapshot *zones.Snapshot) map[view.NameInView]bool {
+	parents := map[view.NameInView]bool{}
+	for content, r := range snapshot.Listed() {
+		for _, name, _ := strings.Cut(r.Name, "."); len(name) > len(content.Zone); _, name, _ = strings.Cut(name, ".") {
+			parents[view.NameInView{View: content.View.Name, Host: name}] = true
+		}
+	}
+	return parents
 }

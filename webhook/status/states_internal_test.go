@@ -46,7 +46,7 @@ func TestStateFollowsFromKnowledge(t *testing.T) {
 		}
 		known.Decisions = decided(policy.Keep)
 		change(known)
-		k := &knowledge{known, finding.NewExaminer(finding.Installation{}, nil, nil, nil)}
+		k := newKnowledge(known, finding.NewExaminer(finding.Installation{}, nil, nil, nil))
 		if got := k.explain(host); len(got) != 1 || got[0].State != want || len(got[0].Records) != 1 {
 			t.Errorf("got %+v, want the state %s, and one record", got, want)
 		}

@@ -2,6 +2,8 @@
 package status
 
 import (
+	"sync"
+
 	"github.com/spokedns/spokedns/webhook/status/finding"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/view/parallel"
@@ -23,11 +25,16 @@ func NewJudge(p *view.Provider, installation finding.Installation) *Judge {
 type knowledge struct {
 	*view.Knowledge
 	examiner *finding.Examiner
+	parents  func() map[view.NameInView]bool // see parentsIn
+}
+
+func newKnowledge(k *view.Knowledge, examiner *finding.Examiner) *knowledge {
+	return &knowledge{k, examiner, sync.OnceValue(func() map[view.NameInView]bool { return parentsIn(k.Snapshot) })}
 }
 
 func (j *Judge) knowledge() *knowledge {
 	k := j.Knowledge()
-	return &knowledge{k, finding.NewExaminer(j.installation, k.Rules, nil, k.Facts)}
+	return newKnowledge(k, finding.NewExaminer(j.installation, k.Rules, nil, k.Facts))
 }
 
 // Examiner returns an examiner of all current objects. If flags is nil, it uses those of the installation.
@@ -42,5 +49,5 @@ func (j *Judge) Explain(host string) []Name {
 
 // Explainer returns Explain for many names at this moment, with the result of Examiner.
 func (j *Judge) Explainer(examiner *finding.Examiner) func(host string) []Name {
-	return (&knowledge{j.Knowledge(), examiner}).explain
+	return newKnowledge(j.Knowledge(), examiner).explain
 }

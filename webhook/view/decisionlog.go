@@ -149,8 +149,9 @@ func (r *Ruling) Denies(object claim.Ref) bool {
 
 // Denial is an object that requests a name which belongs to another namespace.
 type Denial struct {
-	Object claim.Ref `json:"object"`
-	Why    string    `json:"why"`
+	Object  claim.Ref `json:"object"`
+	Why     string    `json:"why"`
+	ForTeam string    `json:"-"` // Why without the objects of other namespaces
 }
 
 // Defense is a request for a name that an object in another namespace owns.
@@ -264,7 +265,7 @@ func newRuling(d *policy.Decision) *Ruling {
 	r.Dropped = slices.Clone(d.Detail.Dropped)
 	r.IsSuspicious, r.IsLagging = d.Detail.Suspicious, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {
-		r.Denied = append(r.Denied, Denial{refused.Claim.Ref, refused.String()})
+		r.Denied = append(r.Denied, Denial{refused.Claim.Ref, refused.String(), refused.ForTeam()})
 		if refused.Holder != nil {
 			r.Defended = append(r.Defended, Defense{Holder: refused.Holder.Ref, Requester: refused.Claim.Ref, Host: refused.Host})
 		}

@@ -76,7 +76,7 @@ func TestBothObjectsOfAContestedNameGetOneReport(t *testing.T) {
 		s := startSpokes(t, "spoke-1")[0]
 		s.request("shop public www 10.0.0.1", "blog public www 10.0.0.2")
 		s.expectReports(time.Now(),
-			"blog NameRefused www.example.org: rejected: www.example.org belongs to namespace shop",
+			"blog NameRefused www.example.org: rejected: www.example.org belongs to namespace shop. Choose another host",
 			"shop NameDefended www.example.org: kept for this object: ingress/blog/www is not allowed to use www.example.org")
 	})
 }

@@ -42,7 +42,8 @@ func TestANameIsOnlyPublishedIfClientsGetItsAnswer(t *testing.T) {
 		{"www", "lb.example.org", []string{"lb CNAME www.example.org"}, "and so back to itself"},
 		{"www", "lb.example.org", []string{"lb A 10.0.0.1"}, ""},
 		{"www", "lb.dev.example.org", []string{delegation}, ""},
-		{"www", "lb.apps.example.org", []string{"*.apps A 10.0.0.1"}, ""},
+		{"www", "lb.example.org", []string{"* A 10.0.0.1"}, ""},
+		{"www", "lb.corp.example.org", nil, ""}, // the server may have that zone, too
 		{"www", "lb.example.net", nil, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -67,8 +68,8 @@ func TestANameIsOnlyPublishedIfClientsGetItsAnswer(t *testing.T) {
 func TestAnExcludedNameShowsItsReasonAndTheWildcardThatAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSpokes(t, "spoke-1")[0]
-		s.addByHand("public", "* A 203.0.113.9", "db A 203.0.113.8")
-		s.request("shop nginx admin 10.0.0.1", "shop nginx one.db 10.0.0.1")
+		s.addByHand("public", "* A 203.0.113.9", "db A 203.0.113.8", "www.eu A 203.0.113.7")
+		s.request("shop nginx admin 10.0.0.1", "shop nginx one.db 10.0.0.1", "shop nginx eu 10.0.0.1", "shop nginx one.eu 10.0.0.1")
 		for row := range s.rig.RowsWithReasons() {
 			in := row.In("public")
 			if row.Object.Kind == "" {
@@ -124,6 +125,22 @@ func TestOneSearchFindsNamesNamespacesObjectsAndAddresses(t *testing.T) {
 			rows := status.PageOf(s.rig.Rows(), status.Query{Text: text, Anywhere: true}).Rows
 			if !slices.EqualFunc(rows, []claim.Ref{shop}, func(r status.Row, want claim.Ref) bool { return r.Object == want }) {
 				t.Errorf("%s: got %+v", text, rows)
+			}
+		}
+	})
+}
+
+func TestAMistypedClassIsAProblemAlthoughTheRulesExcludeIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		s.edit = func(c *setup) { c.views = c.views[:1] }
+		s.reload()
+		for class, isProblem := range map[string]bool{"pubilc": true, "internal": false} {
+			ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}
+			s.setObjects([]object{{claim: &claim.Claim{Ref: ref, Hosts: []string{"www.example.org"}, IngressClass: class, Pending: true}}})
+			runSpokes(3*time.Minute, s)
+			if row := s.rig.RowsOf("www.example.org")[0]; row.IsProblem != isProblem || strings.Contains(row.Why, "misspelled") != isProblem {
+				t.Errorf("%s: got %+v", class, row)
 			}
 		}
 	})

@@ -149,8 +149,8 @@ spec:
                   which is gone or no longer requests it.
                 type: boolean
               objectGeneration:
-                description: ObjectGeneration is the metadata.generation of the object
-                  for which the state is known. A Service has none.
+                description: ObjectGeneration is its metadata.generation. A Service
+                  has none.
                 format: int64
                 type: integer
               objectNames:
@@ -158,6 +158,10 @@ spec:
                   of the object has.
                 format: int32
                 type: integer
+              objectUID:
+                description: ObjectUID is the metadata.uid of the object for which
+                  the state is known.
+                type: string
               objectVersion:
                 description: ObjectVersion is its metadata.resourceVersion.
                 type: string
@@ -284,7 +288,8 @@ spec:
     selectableFields:
     - jsonPath: .spec.host
     - jsonPath: .spec.object
-    - jsonPath: .status.former
+    - jsonPath: .status.objectUID
+    - jsonPath: .status.objectGeneration
     served: true
     storage: true
     subresources: {}

@@ -66,7 +66,6 @@ type meta struct {
 	Version
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
-	UID               string            `json:"uid"`
 	CreationTimestamp time.Time         `json:"creationTimestamp"`
 	DeletionTimestamp time.Time         `json:"deletionTimestamp"`
 	Labels            map[string]string `json:"labels"`

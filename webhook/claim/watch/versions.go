@@ -14,6 +14,7 @@ import (
 
 // Version identifies a version of an object. It is no part of its claim, because most changes of an object do not concern DNS.
 type Version struct {
+	UID             string `json:"uid"`
 	ResourceVersion string `json:"resourceVersion"`
 	Generation      int64  `json:"generation"` // 0 for kinds without one, such as Services
 }

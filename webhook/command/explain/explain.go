@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/internal/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/command/internal/pages"
@@ -70,19 +68,16 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 
 	webhookPod := e.locate(ctx, version, object, stderr)
 	defer e.printDNSRecords(ctx, webhookPod, stdout)
-	var team *teamView // set once the user turns out not to be allowed to ask the webhook
-	text, err := repeat(ctx, e.Wait, func(remaining time.Duration) (text []byte, err error) {
+	var team *teamView // set once the webhook turns out to be out of the user's reach
+	text, err := repeat(ctx, e.Wait, func(remaining time.Duration) ([]byte, error) {
 		if team == nil {
-			text, err = e.Ask(ctx, pod.Query{
+			text, err := e.Ask(ctx, pod.Query{
 				Args: []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + remaining.String()},
 				Run:  func(client *pages.Client) ([]byte, error) { return e.explain(ctx, client, object) },
 				Wait: remaining,
 			})
-			if e.URL != "" || !listwatch.Refused(err, http.StatusForbidden) {
+			if team = e.teamViewAfter(ctx, err, object); team == nil {
 				return text, err
-			}
-			if team, err = e.newTeamView(object, err); err != nil {
-				return nil, err
 			}
 		}
 		return team.explain(ctx)
@@ -150,8 +145,7 @@ func (e *explanation) explain(ctx context.Context, client *pages.Client, object 
 // combine returns the output for the explanations of the requested hosts. With --wait, a missing name is an error, too.
 func (e *explanation) combine(requested page.Hosts, all []explainedHost) ([]byte, error) {
 	var out bytes.Buffer
-	var missing []string
-	excluded := false
+	missing, excluded := requested.Mistakes, false
 	for _, name := range all {
 		missing = slices.Concat(missing, name.Missing(), name.Denied(requested.Object))
 		excluded = excluded || len(name.Excluded()) > 0

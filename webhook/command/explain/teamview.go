@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/server/dnsnames"
 	"github.com/spokedns/spokedns/webhook/server/dnsnames/v1alpha1"
@@ -31,19 +32,33 @@ type teamView struct {
 	host      string    // "" for an object
 }
 
-func (e *explanation) newTeamView(object claim.Ref, denial error) (*teamView, error) {
+// teamViewAfter returns the teamView that takes the place of the webhook after an error, or nil. Besides a missing permission, the cause
+// can be that --namespace is that of the user's objects, which its DNSNames show.
+func (e *explanation) teamViewAfter(ctx context.Context, failure error, object claim.Ref) *teamView {
+	isForbidden := listwatch.Refused(failure, http.StatusForbidden)
+	if e.URL != "" || !isForbidden && (e.Namespace == "" || !errors.Is(failure, pod.ErrNotInstalled)) {
+		return nil
+	}
 	cluster, ofContext, err := kubectl.ConfigAndNamespace(e.Kubernetes, "spokedns-webhook")
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	t := &teamView{explanation: e, denial: denial, namespace: cmp.Or(object.Namespace, e.Namespace, ofContext, "default")}
+	t := &teamView{explanation: e, denial: failure, namespace: cmp.Or(object.Namespace, e.Namespace, ofContext, "default")}
+	if t.api, err = listwatch.New(cluster); err != nil {
+		return nil
+	}
 	if object.Namespace != "" {
 		t.object = claim.Ref{Kind: claim.KindOfAlias(object.Kind), Namespace: object.Namespace, Name: object.Name}
-	} else if t.host, err = page.HostOf(e.Name); err != nil {
-		return nil, page.NotFound(err.Error())
+	} else {
+		t.host, _ = page.HostOf(e.Name) // an invalid one stays as it is, and has no DNSName
 	}
-	t.api, err = listwatch.New(cluster)
-	return t, err
+	if isForbidden {
+		return t
+	}
+	if stored, _ := dnsnames.Read(ctx, t.api, t.namespace); t.host == "" || e.Wait == 0 || len(stored) == 0 {
+		return nil // in the other cases, the webhook was also looked for beyond the namespace
+	}
+	return t
 }
 
 // explain returns what explanation.explain would, as far as the DNSNames have it.
@@ -157,7 +172,7 @@ func (t *teamView) describe(selected []*v1alpha1.DNSName, outdated string) ([]by
 		case isOutdone:
 		case len(row.Views) == 0:
 			whyNoView = cmp.Or(row.Host, row.Object.String()) + ": " + row.State.Text() + ": " + row.Why
-			requested.Outside = append(requested.Outside, row.Host)
+			requested.AddOutside(row)
 		default:
 			name := explainedHost{Explanation: page.ExplanationOf(row, time.Now(), outdated)}
 			name.json, _ = json.MarshalIndent(name.Explanation, "", "  ") // it only has plain values

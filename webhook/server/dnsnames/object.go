@@ -79,7 +79,7 @@ func objectOf(row *status.Row, from origin) *v1alpha1.DNSName {
 	}
 	if !row.IsFormer {
 		o.Status.ObjectVersion, o.Status.ObjectGeneration = from.version.ResourceVersion, from.version.Generation
-		o.Status.ObjectNames = int32(from.names)
+		o.Status.ObjectUID, o.Status.ObjectNames = from.version.UID, int32(from.names)
 	}
 	if row.IsProblem {
 		o.Labels[v1alpha1.ProblemLabel] = "true"

@@ -32,7 +32,7 @@ func summaryOf(o *v1alpha1.DNSName) summary {
 	}
 	isProblem := o.Status.Problem && o.Labels[v1alpha1.ProblemLabel] != ""
 	s := summary{state: hash(o.Status.State), since: o.Status.Since.Unix(), isProblem: isProblem}
-	s.version = hash(o.Status.ObjectVersion, o.Status.ObjectGeneration, o.Status.ObjectNames)
+	s.version = hash(o.Status.ObjectUID, o.Status.ObjectVersion, o.Status.ObjectGeneration, o.Status.ObjectNames)
 	// A restart changes the other fields without a change of the name.
 	status := &o.Status
 	facts := []any{o.Spec, o.Labels[notInBackups], status.State, status.Former, status.Reason, status.Answers, events.Gist(status.Why)}

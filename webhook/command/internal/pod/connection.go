@@ -52,7 +52,7 @@ func (c *Connection) locate(ctx context.Context, version string) (found *Pod, _ 
 // installed there, it is looked for as without that flag.
 func (c *Connection) LocateBeyondNamespace(ctx context.Context, version string) *Pod {
 	found, err := c.locate(ctx, version)
-	if c.Namespace == "" || !errors.Is(err, errNotInstalled) {
+	if c.Namespace == "" || !errors.Is(err, ErrNotInstalled) {
 		return found
 	}
 	c.Namespace = ""

@@ -96,7 +96,8 @@ func searchPaths(api, resource, namespace, ofContext string) []string {
 	return slices.Compact([]string{in("default"), in(ofContext), api + "/" + resource})
 }
 
-var errNotInstalled = errors.New("no running pod has the label " + label)
+// ErrNotInstalled means that no webhook is installed where it was looked for.
+var ErrNotInstalled = errors.New("no running pod has the label " + label)
 
 func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) error {
 	path := "/apis/apps/v1/deployments"
@@ -109,7 +110,7 @@ func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) erro
 			return fmt.Errorf("no webhook runs, because %s. Fix: %s", problems[0].Message, problems[0].Fix)
 		}
 	}
-	err := fmt.Errorf("%w; check the installation with `helm list -A`, or set --context, --namespace or --pod", errNotInstalled)
+	err := fmt.Errorf("%w; check the installation with `helm list -A`, or set --context, --namespace or --pod", ErrNotInstalled)
 	return noWebhookError{err, api, namespace}
 }
 

@@ -31,7 +31,8 @@ func Path(namespace string) string {
 // +kubebuilder:resource:shortName=dnsn
 // +kubebuilder:selectablefield:JSONPath=`.spec.host`
 // +kubebuilder:selectablefield:JSONPath=`.spec.object`
-// +kubebuilder:selectablefield:JSONPath=`.status.former`
+// +kubebuilder:selectablefield:JSONPath=`.status.objectUID`
+// +kubebuilder:selectablefield:JSONPath=`.status.objectGeneration`
 // +kubebuilder:printcolumn:name=Host,type=string,JSONPath=`.spec.host`
 // +kubebuilder:printcolumn:name=Object,type=string,JSONPath=`.spec.object`
 // +kubebuilder:printcolumn:name=State,type=string,JSONPath=`.status.stateText`
@@ -78,7 +79,9 @@ type Status struct {
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// ObjectGeneration is the metadata.generation of the object for which the state is known. A Service has none.
+	// ObjectUID is the metadata.uid of the object for which the state is known.
+	ObjectUID string `json:"objectUID,omitempty"`
+	// ObjectGeneration is its metadata.generation. A Service has none.
 	ObjectGeneration int64 `json:"objectGeneration,omitempty"`
 	// ObjectVersion is its metadata.resourceVersion.
 	ObjectVersion string `json:"objectVersion,omitempty"`
