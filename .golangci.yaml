@@ -131,8 +131,8 @@ linters:
             - github.com/spokedns/spokedns/internal/textfile
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
         helm:
-          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/release/dist/*.go", "!$test"]
-          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and release/dist may use Helm"}]
+          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/release/dist/*.go", "!**/dryrun/release/render/*.go", "!$test"]
+          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install, release/dist and dryrun/release/render may use Helm"}]
         rollout:
           files: ["**/corednsconfig/rollout/*.go", "!$test"]
           list-mode: lax

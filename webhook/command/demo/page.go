@@ -8,7 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -16,7 +16,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/httpserver"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/webhook/dryrun/answer"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/status"
@@ -93,16 +92,31 @@ func (s pageSource) Ask(ctx context.Context, names []status.Name) {
 type nameServer netip.AddrPort
 
 // Ask implements backend.Asker.
-func (n nameServer) Ask(ctx context.Context, zone, name string, types []string) []backend.Answer {
-	at := netip.AddrPort(n)
-	var all []dns.RR
+func (n nameServer) Ask(ctx context.Context, _, name string, types []string) []backend.Answer {
+	response := backend.Answer{Server: netip.AddrPort(n).String()}
 	for _, typ := range types {
-		records, err := answer.Query(ctx, at, name, typ)
-		if err != nil {
-			return []backend.Answer{{Server: at.String(), Err: err}}
+		set, err := n.query(ctx, backend.Key{Name: name, Type: typ})
+		if response.Err = errors.Join(response.Err, err); len(set.Values) > 0 {
+			response.RRsets = append(response.RRsets, set)
 		}
-		all = append(all, slices.DeleteFunc(records, func(rr dns.RR) bool { return rr.Header().Name != dns.Fqdn(name) })...)
 	}
-	sets, err := rfc2136.Sets(zone, dns.Dedup(all, nil))
-	return []backend.Answer{{Server: at.String(), RRsets: sets, Err: err}}
+	return []backend.Answer{response}
+}
+
+func (n nameServer) query(ctx context.Context, key backend.Key) (backend.RRset, error) {
+	records, err := answer.Query(ctx, netip.AddrPort(n), key.Name, key.Type)
+	set := backend.RRset{Key: key}
+	for _, rr := range records {
+		if h := rr.Header(); h.Name == dns.Fqdn(key.Name) && h.Rrtype == dns.StringToType[key.Type] {
+			value := strings.TrimPrefix(rr.String(), h.String())
+			if key.Type == "TXT" {
+				value, _ = backend.Unquoted(value) // the library has just quoted it
+			}
+			set.TTL, set.Values = time.Duration(h.Ttl)*time.Second, append(set.Values, value)
+		}
+	}
+	if set.Values == nil {
+		return set, err
+	}
+	return backend.Canonical(set)
 }

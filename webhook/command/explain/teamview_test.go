@@ -77,7 +77,7 @@ func TestATeamIsAnsweredFromItsDNSNames(t *testing.T) {
 	if _, err := explained(t, "ingress/shop/web", "--wait=1ms", incomplete); !strings.HasPrefix(fmt.Sprint(err), outdated) {
 		t.Errorf("without the object's second DNSName: got %v", err)
 	}
-	typo := strings.Replace(dnsName("7", 2, "outside", `"problem":true,"why":"a typo"`), "example", "exmaple", 1)
+	typo := strings.Replace(dnsName("7", 2, "outside", `"problem":true,"why":"a typo"`), "www.example.org", "www.exmaple.org", 1)
 	withTypo := "--kubeconfig=" + startTeamServer(t, dnsName("7", 2, "published", internal), typo)
 	if _, err := explained(t, "ingress/shop/web", "--wait=1ms", withTypo); fmt.Sprint(err) != late+"www.exmaple.org: a typo" {
 		t.Errorf("with a misspelled second host: got %v", err)

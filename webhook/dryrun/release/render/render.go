@@ -86,7 +86,9 @@ func manifestsOf(values map[string]any, to Target) ([]byte, error) {
 
 	capabilities := common.DefaultCapabilities.Copy()
 	capabilities.APIVersions = slices.Concat(capabilities.APIVersions, to.APIs)
-	options := common.ReleaseOptions{Name: to.Release, Namespace: to.Namespace, IsInstall: to.Deployment == nil, IsUpgrade: to.Deployment != nil}
+	options := common.ReleaseOptions{
+		Name: to.Release, Namespace: to.Namespace, IsInstall: to.Deployment == nil, IsUpgrade: to.Deployment != nil,
+	}
 	all, err := commonutil.ToRenderValues(chart, values, options, capabilities)
 	if err != nil {
 		return nil, err
