@@ -30,7 +30,9 @@ status: {loadBalancer: {ingress: [{ip: 10.0.0.9}]}}`); err != nil {
 		"a class is removed from a site with wan": {
 			[]string{"webhook: {customIP: wan}"}, "webhook: {customIP: wan, publish: [{ingressClasses: [other]}]}", "- www.example.org",
 		},
-		"a source without its CRD":               {[]string{"{}"}, "webhook: {externalDNS: {sources: [ingress, istio-gateway]}}", "lacks the CRDs"},
+		"a source without its CRD": {
+			[]string{"{}"}, "webhook: {externalDNS: {sources: [ingress, istio-gateway]}}", "lacks the CRDs",
+		},
 		"an upgrade keeps the annotation prefix": {[]string{"webhook: {externalDNS: {image: {tag: v0.21.0}}}", "{}"}, "{}", "Nothing to do"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -102,14 +102,14 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 	const growing = shortValues + "backend: {route53: {}}\ncustomIP: wan\nconfig: {views: {default: "
 	const view = "config: {views: {a: {zones: [a.example], backend: {coredns: {}}}"
 	for values, want := range map[string]string{
-		"ttl: 1m\n" + view + "}}":                                                              "zones: must be the zones to publish into",
-		shortValues + "backend: {route53: {}}\npublish:":                                       "publish",
+		"ttl: 1m\n" + view + "}}":                        "zones: must be the zones to publish into",
+		shortValues + "backend: {route53: {}}\npublish:": "publish",
 		shortValues + "backend: {coredns: {}}\nconfig: {views: {b: {backend: {route53: {}}}}}": "backend.coredns: must be in config.views",
 		shortValues + "config: {views: {b: {backend: {route53: {}}, customIP: hub}}}":          `config.views.b.customIP: "hub": must be`,
-		"backend: {coredns: {}}":                                                               "zones: must be the zones to publish into",
-		shortValues:                                                                            "backend: must be a DNS service",
-		view + ", b: {zones: [b.example], backend: {coredns: {}}}}}":                           "config.views.b.backend.coredns: must be the backend of only one view",
-		view + ", b: {zones: [b.example], backend: {route53: {}}}}}":                           "externalDNS.txtOwnerId: must be",
+		"backend: {coredns: {}}": "zones: must be the zones to publish into",
+		shortValues:              "backend: must be a DNS service",
+		view + ", b: {zones: [b.example], backend: {coredns: {}}}}}": "config.views.b.backend.coredns: must be the backend of only one view",
+		view + ", b: {zones: [b.example], backend: {route53: {}}}}}": "externalDNS.txtOwnerId: must be",
 
 		shortValues + "backend: {coredns: {}}\nhosts: [a.example.org]":       "customIP: must be the address of the hosts a.example.org",
 		shortValues + "backend: {coredns: {}}\nhosts: [a]\ncustomIP: wan":    `hosts: "a": must be a complete name in one of the zones`,
