@@ -66,6 +66,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return err
 	}
 
+	ofObjects := cmp.Or(object.Namespace, e.Namespace) // locate can reset the flag
 	webhookPod := e.locate(ctx, version, object, stderr)
 	defer e.printDNSRecords(ctx, webhookPod, stdout)
 	var team *teamView // set once the webhook turns out to be out of the user's reach
@@ -76,7 +77,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 				Run:  func(client *pages.Client) ([]byte, error) { return e.explain(ctx, client, object) },
 				Wait: remaining,
 			})
-			if team = e.teamViewAfter(ctx, err, object); team == nil {
+			if team = e.teamViewAfter(ctx, err, object, ofObjects); team == nil {
 				return text, err
 			}
 		}

@@ -34,7 +34,7 @@ type teamView struct {
 
 // teamViewAfter returns the teamView that takes the place of the webhook after an error, or nil. Besides a missing permission, the cause
 // can be that --namespace is that of the user's objects, which its DNSNames show.
-func (e *explanation) teamViewAfter(ctx context.Context, failure error, object claim.Ref) *teamView {
+func (e *explanation) teamViewAfter(ctx context.Context, failure error, object claim.Ref, namespace string) *teamView {
 	isForbidden := listwatch.Refused(failure, http.StatusForbidden)
 	if e.URL != "" || !isForbidden && (e.Namespace == "" || !errors.Is(failure, pod.ErrNotInstalled)) {
 		return nil
@@ -43,7 +43,7 @@ func (e *explanation) teamViewAfter(ctx context.Context, failure error, object c
 	if err != nil {
 		return nil
 	}
-	t := &teamView{explanation: e, denial: failure, namespace: cmp.Or(object.Namespace, e.Namespace, ofContext, "default")}
+	t := &teamView{explanation: e, denial: failure, namespace: cmp.Or(namespace, ofContext, "default")}
 	if t.api, err = listwatch.New(cluster); err != nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,7 +12,7 @@ import (
 	"testing"
 )
 
-// startTeamServer starts an API server that only allows the DNSNames in namespace shop, and its Ingress web, whose version is 7.
+// startTeamServer starts an API server that only allows reading in namespace shop. The version of its Ingress web is 7.
 func startTeamServer(t *testing.T, dnsNames ...string) string {
 	t.Helper()
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -19,6 +20,8 @@ func startTeamServer(t *testing.T, dnsNames ...string) string {
 		switch {
 		case r.URL.Path == "/apis/dns.spokedns.io/v1alpha1/namespaces/shop/dnsnames":
 			fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[%s]}`, strings.Join(dnsNames, ","))
+		case strings.HasSuffix(r.URL.Path, "/shop/pods"), strings.HasSuffix(r.URL.Path, "/shop/deployments"):
+			fmt.Fprint(w, `{"metadata":{"resourceVersion":"1"},"items":[]}`)
 		case strings.HasSuffix(r.URL.Path, "/shop/ingresses/web"):
 			fmt.Fprint(w, `{"metadata":{"resourceVersion":"7"}}`)
 		case strings.Contains(r.URL.Path, "/shop/ingresses/"):
@@ -70,6 +73,17 @@ func TestATeamIsAnsweredFromItsDNSNames(t *testing.T) {
 			if !strings.Contains(out, c.out) || (err == nil) != (c.failure == "") || !strings.HasPrefix(fmt.Sprint(err), c.failure) {
 				t.Errorf("%s, %s: got %v:\n%s", name, subject, err, out)
 			}
+		}
+	}
+
+	withoutNamespace := startTeamServer(t, dnsName("7", 1, "published", internal))
+	text, err := os.ReadFile(withoutNamespace)
+	if err = errors.Join(err, os.WriteFile(withoutNamespace, bytes.Replace(text, []byte(", namespace: shop"), nil, 1), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for _, wait := range []string{"--wait=0s", "--wait=1ms"} {
+		if _, err := explained(t, "www.example.org", "-n=shop", wait, "--kubeconfig="+withoutNamespace); err != nil {
+			t.Errorf("with -n and %s: got %v", wait, err)
 		}
 	}
 
