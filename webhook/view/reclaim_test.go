@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 	"github.com/spokedns/spokedns/webhook/backend/ownerstore"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/status"
 	"github.com/spokedns/spokedns/webhook/view/problem"
 )
 
@@ -154,10 +155,13 @@ func TestAServiceWithoutTXTRecordsIsLikeAnyOther(t *testing.T) {
 		lab := startHomeLab(t, readsOwnership)
 		lab.request("app A 10.0.0.1", "text TXT hello", "*.apps A 10.0.0.1")
 		lab.want("only the address", "app A 10.0.0.1")
-		for _, reason := range []string{"type TXT is not supported", "wildcard names are not supported"} {
-			if !strings.Contains(lab.rig.log.String(), reason) {
-				t.Errorf("the log lacks %q:\n%s", reason, lab.rig.log)
-			}
+		// Without the wildcard, clients get another answer. The text is in the public view, which is no problem.
+		if log := lab.rig.log.String(); !strings.Contains(log, "wildcard names are not supported") || strings.Contains(log, "type TXT is not") {
+			t.Errorf("want only a warning about the wildcard:\n%s", log)
+		}
+		isExplained := func(n status.Name) bool { return n.View == "internal" && strings.Contains(n.Why, "stores no TXT records") }
+		if names := lab.rig.Explain("text.example.org"); !slices.ContainsFunc(names, isExplained) {
+			t.Errorf("the internal view lacks the reason: %+v", names)
 		}
 	})
 }
