@@ -159,7 +159,9 @@ func TestAServiceWithoutTXTRecordsIsLikeAnyOther(t *testing.T) {
 		if log := lab.rig.log.String(); !strings.Contains(log, "wildcard names are not supported") || strings.Contains(log, "type TXT is not") {
 			t.Errorf("want only a warning about the wildcard:\n%s", log)
 		}
-		isExplained := func(n status.Name) bool { return n.View == "internal" && strings.Contains(n.Why, "stores no TXT records") }
+		isExplained := func(n status.Name) bool {
+			return n.View == "internal" && strings.Contains(n.Why, "stores no TXT records")
+		}
 		if names := lab.rig.Explain("text.example.org"); !slices.ContainsFunc(names, isExplained) {
 			t.Errorf("the internal view lacks the reason: %+v", names)
 		}
